@@ -11,7 +11,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.release.ReleaseManager;
+import dev.muster.sharding.cluster.release.ReleaseManager;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Queue;

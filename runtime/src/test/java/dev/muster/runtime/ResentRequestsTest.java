@@ -17,7 +17,7 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.simulation.VirtualScheduler;
+import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

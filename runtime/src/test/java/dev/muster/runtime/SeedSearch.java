@@ -3,7 +3,7 @@ package dev.muster.runtime;
 import dev.muster.runtime.generator.GeneratedScenario;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.simulation.FaultInjector;
+import dev.muster.sharding.testkit.simulation.FaultInjector;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.ShardView;
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

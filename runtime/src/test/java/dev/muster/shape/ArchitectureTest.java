@@ -71,10 +71,10 @@ class ArchitectureTest {
                         "dev.muster.membership.swim.Swim",
                         "dev.muster.membership.swim.SuspicionTimers",
                         "dev.muster.membership.downing.KeepMajority",
-                        "dev.muster.sharding.entity.EvictionHeap",
+                        "dev.muster.sharding.core.entity.EvictionHeap",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
-                .doesNotContain("dev.muster.sharding.storage.EventStorage");
+                .doesNotContain("dev.muster.sharding.core.storage.EventStorage");
     }
 
     @Test
@@ -91,13 +91,13 @@ class ArchitectureTest {
     @CsvSource({
         "membership, phi",
         "membership, lease",
-        "sharding, entity",
-        "sharding, behavior",
-        "sharding, storage",
-        "sharding, request",
-        "sharding, routing",
-        "sharding, transport",
-        "sharding, codec",
+        "sharding, core.entity",
+        "sharding, core.behavior",
+        "sharding, core.storage",
+        "sharding, foundation.request",
+        "sharding, cluster.routing",
+        "sharding, cluster.transport",
+        "sharding, foundation.codec",
         "crdt, keyspace",
         "crdt, replication",
         "crdt, presence",
@@ -171,7 +171,7 @@ class ArchitectureTest {
     @ParameterizedTest
     @ValueSource(strings = {"membership", "sharding", "crdt", "persistence", "runtime", "faults"})
     void the_packages_of_a_module_depend_in_one_direction(String module) {
-        slices().matching("dev.muster." + module + ".(*)..")
+        slices().matching("dev.muster." + module + (module.equals("sharding") ? ".(**)" : ".(*).."))
                 .should()
                 .beFreeOfCycles()
                 .check(MUSTER);
@@ -183,12 +183,12 @@ class ArchitectureTest {
      */
     @ParameterizedTest
     @CsvSource({
-        "transport, routing",
-        "transport, entity",
-        "entity, routing",
-        "entity, transport",
-        "entity, placement",
-        "placement, routing"
+        "cluster.transport, cluster.routing",
+        "cluster.transport, core.entity",
+        "core.entity, cluster.routing",
+        "core.entity, cluster.transport",
+        "core.entity, cluster.placement",
+        "cluster.placement, cluster.routing"
     })
     void sharding_packages_have_none_of_the_forbidden_dependencies(String lower, String unknown) {
         noClasses()

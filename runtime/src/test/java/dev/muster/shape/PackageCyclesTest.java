@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * module has all the others on its class path.
  */
 class PackageCyclesTest {
-    private static final String CAPABILITY = "dev\\.muster\\.([a-z]+\\.[a-z0-9]+)[.;]";
+    private static final String CAPABILITY = "dev\\.muster\\.(sharding(?:\\.[a-z]+){2}|[a-z]+\\.[a-z0-9]+)[.;]";
     private static final Pattern OWN = Pattern.compile("(?m)^package " + CAPABILITY);
     private static final Pattern USED = Pattern.compile("(?m)^import (?:static )?" + CAPABILITY);
     private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
@@ -33,7 +33,7 @@ class PackageCyclesTest {
     void there_are_no_cycles_between_packages() throws IOException {
         Map<String, Set<String>> uses = usesIn(Path.of(".."));
 
-        assertThat(uses.get("sharding.routing")).contains("sharding.transport");
+        assertThat(uses.get("sharding.cluster.routing")).contains("sharding.cluster.transport");
         assertThat(uses).containsKeys("simulation.downing", "testkit.process", "samples.demo", "benchmarks.load");
         assertThat(circlesOf(uses)).isEmpty();
     }

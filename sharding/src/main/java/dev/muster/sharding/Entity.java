@@ -1,14 +1,14 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.BehaviorOutput;
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.PipeCalls;
-import dev.muster.sharding.behavior.PipeSink;
-import dev.muster.sharding.behavior.SideEffectCollector;
-import dev.muster.sharding.subscription.EntityTopic;
-import dev.muster.sharding.subscription.TopicEntity;
-import dev.muster.sharding.threads.Drainable;
-import dev.muster.sharding.watch.UpdateLog;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.PipeCalls;
+import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.core.behavior.SideEffectCollector;
+import dev.muster.sharding.foundation.subscription.EntityTopic;
+import dev.muster.sharding.foundation.subscription.TopicEntity;
+import dev.muster.sharding.foundation.threads.Drainable;
+import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

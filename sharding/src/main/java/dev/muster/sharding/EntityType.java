@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.WireNames;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.foundation.codec.WireNames;
 import java.util.function.Supplier;
 
 /**

@@ -1,15 +1,15 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.behavior.AfterCommit;
-import dev.muster.sharding.behavior.OutboxTarget;
-import dev.muster.sharding.codec.EncodedValue;
-import dev.muster.sharding.delivery.DeliveryEntry;
-import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.delivery.DeliveryEntry.ReminderRemoved;
-import dev.muster.sharding.delivery.Recurrence;
-import dev.muster.sharding.request.IdempotencyKey;
+import dev.muster.sharding.core.behavior.AfterCommit;
+import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.core.delivery.Recurrence;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;

@@ -1,10 +1,10 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.EntityBehavior;
 import dev.muster.sharding.bridge.EntityTypeAccess;
-import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.release.RolloutCheck;
-import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.cluster.release.RolloutCheck;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.codec.CodecRoundTrip;
+import dev.muster.sharding.foundation.codec.CodecRoundTrip;
 import dev.muster.sharding.testkit.KitMessage;
 import org.jspecify.annotations.Nullable;
 

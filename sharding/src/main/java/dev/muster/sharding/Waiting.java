@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.behavior.OutboxTarget;
-import dev.muster.sharding.saga.ParentLink;
-import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.workflow.Branches;
 import dev.muster.sharding.workflow.ItemBranches;
 import dev.muster.sharding.workflow.ParallelBranches;
@@ -13,6 +10,9 @@ import dev.muster.sharding.workflow.StepDefinition;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import dev.muster.sharding.workflow.WorkflowHost;
 import dev.muster.sharding.workflow.WorkflowRunner;
+import dev.muster.sharding.workflow.saga.ParentLink;
+import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.delivery.WakeupSchedule;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

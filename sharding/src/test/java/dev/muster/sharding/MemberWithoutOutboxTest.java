@@ -2,10 +2,10 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.behavior.OutboxTarget;
-import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.EncodedValue;
-import dev.muster.sharding.request.EntityName;
+import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.EntityName;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

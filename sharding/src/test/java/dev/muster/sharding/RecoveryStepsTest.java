@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.SnapshotSchemaChangeTest.Purse;
-import dev.muster.sharding.journal.JournalSession;
-import dev.muster.sharding.journal.JournalSetup;
-import dev.muster.sharding.journal.UnloadableSnapshot;
-import dev.muster.sharding.journal.WriterIds;
+import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.JournalSetup;
+import dev.muster.sharding.core.journal.UnloadableSnapshot;
+import dev.muster.sharding.core.journal.WriterIds;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;

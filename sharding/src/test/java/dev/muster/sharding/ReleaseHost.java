@@ -1,26 +1,26 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeLease;
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.behavior.EntityEnvironment;
-import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.MessageLimit;
-import dev.muster.sharding.codec.RolloutGuard;
-import dev.muster.sharding.delivery.DeliveryEntry.HandledMessage;
-import dev.muster.sharding.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.delivery.ReplyRetention;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
-import dev.muster.sharding.entity.ClusterFeatures;
-import dev.muster.sharding.entity.EntityTypeContext;
-import dev.muster.sharding.entity.LocalEntities;
-import dev.muster.sharding.entity.OutboxSender;
-import dev.muster.sharding.entity.ShardHost;
-import dev.muster.sharding.request.OutboxMessageKey;
-import dev.muster.sharding.request.ReplyStatus;
-import dev.muster.sharding.request.ReplyTo;
-import dev.muster.sharding.request.RequestDelivery;
-import dev.muster.sharding.storage.RebuildLimiter;
-import dev.muster.sharding.threads.EntityThreads;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.ReplyRetention;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.entity.ClusterFeatures;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.LocalEntities;
+import dev.muster.sharding.core.entity.OutboxSender;
+import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.storage.RebuildLimiter;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -211,7 +211,7 @@ final class ReleaseHost<E extends Entity<E>> {
         }
 
         @Override
-        public void replyEncoded(dev.muster.sharding.request.EncodedReply given) {
+        public void replyEncoded(dev.muster.sharding.foundation.request.EncodedReply given) {
             throw new AssertionError("no request here has a key");
         }
 

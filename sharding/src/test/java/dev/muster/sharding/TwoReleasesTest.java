@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.placement.TypeRoles;
+import dev.muster.sharding.cluster.placement.TypeRoles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

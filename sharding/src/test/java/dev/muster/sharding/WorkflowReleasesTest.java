@@ -8,7 +8,7 @@ import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.net.ConnectException;
 import java.util.List;
 import java.util.function.Consumer;

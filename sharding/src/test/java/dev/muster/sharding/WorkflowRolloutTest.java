@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

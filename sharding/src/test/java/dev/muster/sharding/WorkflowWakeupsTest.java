@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.muster.sharding.delivery.WakeupEntries;
-import dev.muster.sharding.delivery.WakeupSchedule;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
-import dev.muster.sharding.journal.EntityJournals;
-import dev.muster.sharding.journal.JournalSession;
+import dev.muster.sharding.core.delivery.WakeupEntries;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.JournalSession;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

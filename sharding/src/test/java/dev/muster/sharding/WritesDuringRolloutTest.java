@@ -2,8 +2,8 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.codec.ProtocolRegistry;
-import dev.muster.sharding.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.muster.client;
 
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.schema.ValueShape;
+import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

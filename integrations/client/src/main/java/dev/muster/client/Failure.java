@@ -11,7 +11,7 @@ import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -19,7 +19,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.math.BigDecimal;
 import java.net.Socket;
 import java.net.http.HttpClient;

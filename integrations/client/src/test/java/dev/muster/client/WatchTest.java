@@ -12,7 +12,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

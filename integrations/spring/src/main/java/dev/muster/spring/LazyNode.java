@@ -3,7 +3,7 @@ package dev.muster.spring;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.simulation.CurrentSimulation;
+import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import java.io.Serial;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import dev.muster.crdt.Sets;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.release.ApplicationStart;
+import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.spring.settings.NodeProperties;
 import dev.muster.spring.settings.TestProperties;
 import java.lang.reflect.Modifier;

@@ -4,7 +4,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.NodeDrain;
 import dev.muster.runtime.web.Pages;
-import dev.muster.sharding.release.ApplicationStart;
+import dev.muster.sharding.cluster.release.ApplicationStart;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;

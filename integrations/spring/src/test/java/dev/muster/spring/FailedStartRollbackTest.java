@@ -8,7 +8,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.release.ApplicationStart;
+import dev.muster.sharding.cluster.release.ApplicationStart;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -13,7 +13,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.OverdueMessages;
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.address.HostName;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.muster.runtime.api;
 
 import dev.muster.runtime.Node;
-import dev.muster.sharding.observation.Observers;
-import dev.muster.sharding.observation.Tracer;
+import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.observation.Tracer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.api;
 
 import dev.muster.runtime.web.Utf8;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;

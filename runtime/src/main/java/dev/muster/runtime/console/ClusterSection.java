@@ -8,7 +8,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.sharding.ShardingCounters;
-import dev.muster.sharding.observation.AskLatencies;
+import dev.muster.sharding.foundation.observation.AskLatencies;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;

@@ -4,7 +4,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.threads.Platform;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

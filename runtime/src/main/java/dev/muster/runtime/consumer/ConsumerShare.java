@@ -10,7 +10,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.threads.Drainable;
+import dev.muster.sharding.foundation.threads.Drainable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

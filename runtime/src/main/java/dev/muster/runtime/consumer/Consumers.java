@@ -11,7 +11,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.threads.Platform;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

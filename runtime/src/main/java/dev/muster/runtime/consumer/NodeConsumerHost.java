@@ -9,7 +9,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
-import dev.muster.sharding.threads.Platform;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package dev.muster.runtime.coordination;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.sharding.Sharding;
-import dev.muster.sharding.release.ReleaseRoles;
+import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

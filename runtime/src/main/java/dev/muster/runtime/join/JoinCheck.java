@@ -2,7 +2,7 @@ package dev.muster.runtime.join;
 
 import com.typesafe.config.Config;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.sharding.release.ProtocolConflicts;
+import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.pekko.cluster.ConfigValidation;

@@ -1,6 +1,6 @@
 package dev.muster.runtime.join;
 
-import dev.muster.sharding.release.ProtocolConflicts;
+import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.Optional;
 import java.util.TreeSet;
 

@@ -1,7 +1,7 @@
 package dev.muster.runtime.kit;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.simulation.VirtualScheduler;
+import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package dev.muster.runtime.kit;
 
-import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.testkit.simulation.Trace;
 import java.util.List;
 import java.util.regex.Pattern;
 

@@ -6,10 +6,10 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.simulation.CurrentSimulation;
-import dev.muster.sharding.simulation.SimulatedApplication;
-import dev.muster.sharding.simulation.SimulatedNode;
-import dev.muster.sharding.startup.StoreChecks;
+import dev.muster.sharding.bridge.startup.StoreChecks;
+import dev.muster.sharding.testkit.simulation.CurrentSimulation;
+import dev.muster.sharding.testkit.simulation.SimulatedApplication;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.muster.runtime.kit;
 
 import dev.muster.sharding.LivePublisher;
-import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.testkit.simulation.Trace;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 

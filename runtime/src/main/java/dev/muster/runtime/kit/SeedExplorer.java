@@ -2,8 +2,8 @@ package dev.muster.runtime.kit;
 
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.simulation.FaultInjector;
-import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.testkit.simulation.FaultInjector;
+import dev.muster.sharding.testkit.simulation.Trace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -2,10 +2,10 @@ package dev.muster.runtime.kit;
 
 import dev.muster.membership.log.LogSanitizer;
 import dev.muster.runtime.node.NodeDeclarations;
-import dev.muster.sharding.simulation.FaultInjector;
-import dev.muster.sharding.simulation.SimulatedCluster;
-import dev.muster.sharding.simulation.Trace;
-import dev.muster.sharding.simulation.UnfinishedWork;
+import dev.muster.sharding.testkit.simulation.FaultInjector;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.Trace;
+import dev.muster.sharding.testkit.simulation.UnfinishedWork;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.muster.runtime.kit;
 
 import dev.muster.membership.log.LogSanitizer;
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.simulation.Trace;
-import dev.muster.sharding.subscription.TopicEntity;
+import dev.muster.sharding.foundation.subscription.TopicEntity;
+import dev.muster.sharding.testkit.simulation.Trace;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;

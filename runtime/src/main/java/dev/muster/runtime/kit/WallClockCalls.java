@@ -3,7 +3,7 @@ package dev.muster.runtime.kit;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.simulation.Trace;
+import dev.muster.sharding.testkit.simulation.Trace;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.subscription.TopicEntity;
+import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

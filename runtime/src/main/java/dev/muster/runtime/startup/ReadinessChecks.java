@@ -7,7 +7,7 @@ import dev.muster.persistence.StoreHealth;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.sharding.threads.EntityThreads;
+import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

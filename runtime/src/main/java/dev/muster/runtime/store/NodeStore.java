@@ -11,7 +11,7 @@ import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.store.Store;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
-import dev.muster.sharding.journal.JournalSetup;
+import dev.muster.sharding.core.journal.JournalSetup;
 import java.util.Arrays;
 import java.util.List;
 import javax.sql.DataSource;

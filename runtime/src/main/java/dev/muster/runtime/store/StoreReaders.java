@@ -2,7 +2,7 @@ package dev.muster.runtime.store;
 
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.sharding.bridge.StoredEntityInspector;
-import dev.muster.sharding.startup.StoreView;
+import dev.muster.sharding.bridge.startup.StoreView;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

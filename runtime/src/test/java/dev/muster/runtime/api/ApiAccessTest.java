@@ -22,7 +22,7 @@ import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -13,10 +13,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.runtime.web.ServerSentEvent;
-import dev.muster.sharding.json.ProblemType;
-import dev.muster.sharding.observation.EntityStep;
-import dev.muster.sharding.observation.Observers;
-import dev.muster.sharding.observation.Tracer;
+import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.sharding.foundation.observation.EntityStep;
+import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.observation.Tracer;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.time.Duration;

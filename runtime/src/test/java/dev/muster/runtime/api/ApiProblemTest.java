@@ -9,7 +9,7 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

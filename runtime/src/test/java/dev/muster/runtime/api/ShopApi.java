@@ -17,7 +17,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.runtime.generator.Action.Site;
 import dev.muster.runtime.generator.Input.Channel;
 import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.simulation.FaultInjector;
+import dev.muster.sharding.testkit.simulation.FaultInjector;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;

@@ -5,7 +5,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EvictionOrder;
 import dev.muster.sharding.Remember;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

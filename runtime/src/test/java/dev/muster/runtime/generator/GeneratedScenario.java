@@ -2,7 +2,7 @@ package dev.muster.runtime.generator;
 
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.util.List;
 
 /** The application and the workload that a generator derives from one seed. An instance can be run once. */

@@ -1,9 +1,9 @@
 package dev.muster.runtime.generator;
 
-import dev.muster.sharding.entity.OverdueItem;
-import dev.muster.sharding.entity.RepairCommand;
-import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.simulation.SimulatedNode;
+import dev.muster.sharding.core.entity.OverdueItem;
+import dev.muster.sharding.core.entity.RepairCommand;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;

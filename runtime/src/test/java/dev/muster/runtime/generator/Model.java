@@ -5,7 +5,7 @@ import dev.muster.runtime.generator.Action.Site;
 import dev.muster.runtime.generator.Action.Trouble;
 import dev.muster.runtime.generator.Input.Channel;
 import dev.muster.runtime.generator.Interpreter.Ledger;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

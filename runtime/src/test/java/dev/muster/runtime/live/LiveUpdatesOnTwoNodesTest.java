@@ -22,7 +22,7 @@ import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.subscription.Subscriptions;
+import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;

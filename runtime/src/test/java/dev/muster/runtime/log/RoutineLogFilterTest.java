@@ -13,7 +13,7 @@ class RoutineLogFilterTest {
             delimiter = '|',
             value = {
                 "cluster.Cluster | Cluster Node [pekko://muster@a:1] - No seed-nodes configured, manual cluster join required | true",
-                "actor.LocalActorRef | Message [dev.muster.sharding.routing.ControlMessage$LocateShard] to Actor[x] was not delivered. | true",
+                "actor.LocalActorRef | Message [dev.muster.sharding.cluster.routing.ControlMessage$LocateShard] to Actor[x] was not delivered. | true",
                 "actor.LocalActorRef | Message [org.apache.pekko.cluster.GossipEnvelope] from Actor[x] to Actor[y] was not delivered. | true",
                 "actor.LocalActorRef | Message [shop.Order] from Actor[x] to Actor[y] was not delivered. | false",
                 "actor.ActorSystemImpl | the shop opens | false",

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.journal.EntityJournals;
-import dev.muster.sharding.startup.ShardCountChange;
+import dev.muster.sharding.bridge.startup.ShardCountChange;
+import dev.muster.sharding.core.journal.EntityJournals;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

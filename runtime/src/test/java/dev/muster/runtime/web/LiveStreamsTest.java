@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.live.Tally;
 import dev.muster.sharding.Topic;
-import dev.muster.sharding.subscription.Subscriptions;
+import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

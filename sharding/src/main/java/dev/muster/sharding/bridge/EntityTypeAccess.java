@@ -2,8 +2,8 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.TypeProtocol;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

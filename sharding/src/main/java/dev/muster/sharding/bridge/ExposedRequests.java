@@ -3,10 +3,10 @@ package dev.muster.sharding.bridge;
 import com.typesafe.config.Config;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.codec.MessageLimit;
-import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.json.RequestJson;
+import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.json.RequestJson;
 import java.util.List;
 import java.util.Set;
 

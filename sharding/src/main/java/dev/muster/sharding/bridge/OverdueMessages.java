@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.entity.OverdueItem;
-import dev.muster.sharding.entity.OverdueWork;
-import dev.muster.sharding.entity.RepairCommand.Action;
-import dev.muster.sharding.entity.RepairCommand.Status;
-import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.threads.Platform;
+import dev.muster.sharding.core.entity.OverdueItem;
+import dev.muster.sharding.core.entity.OverdueWork;
+import dev.muster.sharding.core.entity.RepairCommand.Action;
+import dev.muster.sharding.core.entity.RepairCommand.Status;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.delivery.DeliveryEntry;
-import dev.muster.sharding.delivery.WakeupEntries;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
-import dev.muster.sharding.storage.StoredState;
-import dev.muster.sharding.storage.TypeStorage;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.WakeupEntries;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.core.storage.TypeStorage;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

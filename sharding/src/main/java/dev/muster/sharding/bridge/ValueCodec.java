@@ -2,11 +2,11 @@ package dev.muster.sharding.bridge;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.codec.CanonicalEncoding;
-import dev.muster.sharding.codec.Cbor;
-import dev.muster.sharding.codec.JsonEncoder;
-import dev.muster.sharding.codec.TypeCodec;
-import dev.muster.sharding.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.CanonicalEncoding;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.JsonEncoder;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.util.Objects;
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding.testkit;
 
-import dev.muster.sharding.delivery.Reminders;
-import dev.muster.sharding.delivery.WakeupSchedule;
-import dev.muster.sharding.delivery.WakeupScheduleActor;
-import dev.muster.sharding.simulation.VirtualScheduler;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import org.apache.pekko.actor.Cancellable;

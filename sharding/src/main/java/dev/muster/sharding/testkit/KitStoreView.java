@@ -1,16 +1,16 @@
 package dev.muster.sharding.testkit;
 
-import dev.muster.sharding.behavior.EntityBehavior;
-import dev.muster.sharding.codec.EncodedValue;
-import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.entity.EntityTypeContext;
-import dev.muster.sharding.simulation.SimulatedCluster;
-import dev.muster.sharding.simulation.SimulatedStore;
-import dev.muster.sharding.simulation.StoredData;
-import dev.muster.sharding.simulation.StoredEntity;
-import dev.muster.sharding.storage.StoredEvent;
-import dev.muster.sharding.storage.StoredState;
-import dev.muster.sharding.storage.TypeStorage;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedStore;
+import dev.muster.sharding.testkit.simulation.StoredData;
+import dev.muster.sharding.testkit.simulation.StoredEntity;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.persistence.SelectedSnapshot;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.threads;
 
 import com.typesafe.config.Config;
+import dev.muster.sharding.foundation.threads.CoalescingExecutor;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;

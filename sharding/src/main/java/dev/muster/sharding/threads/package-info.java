@@ -1,7 +1,4 @@
-/**
- * The threads that run user code: the entity pool, detection of blocked handlers, executors for blocking calls, and
- * draining of background work before a shard moves. Also the executor that carries frames between nodes.
- */
+/** The executor configurator, which keeps this package because applications name it in their settings. */
 @NullMarked
 package dev.muster.sharding.threads;
 

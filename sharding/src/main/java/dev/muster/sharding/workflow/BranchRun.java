@@ -1,14 +1,14 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.saga.Decisions;
-import dev.muster.sharding.saga.FanOutState.ActiveBranch;
-import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.SagaProgress;
-import dev.muster.sharding.saga.StepEdges;
-import dev.muster.sharding.saga.StepGraph;
-import dev.muster.sharding.saga.StepPolicy;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.workflow.saga.Decisions;
+import dev.muster.sharding.workflow.saga.FanOutState.ActiveBranch;
+import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
+import dev.muster.sharding.workflow.saga.StepEdges;
+import dev.muster.sharding.workflow.saga.StepGraph;
+import dev.muster.sharding.workflow.saga.StepPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.codec.RecordValues;
+import dev.muster.sharding.foundation.codec.RecordValues;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.saga.FanOutState;
-import dev.muster.sharding.saga.FanOutState.ActiveBranch;
-import dev.muster.sharding.saga.FanOutState.CompletedBranch;
-import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.SagaHistory;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.workflow.saga.FanOutState;
+import dev.muster.sharding.workflow.saga.FanOutState.ActiveBranch;
+import dev.muster.sharding.workflow.saga.FanOutState.CompletedBranch;
+import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.SagaHistory;
+import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.util.ArrayList;
 import java.util.List;
 

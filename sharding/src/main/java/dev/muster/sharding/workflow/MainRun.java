@@ -1,9 +1,9 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.WorkflowState;
 import org.jspecify.annotations.Nullable;
 
 /** The workflow's own saga during a {@link Transition}. */

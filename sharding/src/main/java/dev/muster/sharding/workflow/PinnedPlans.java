@@ -1,7 +1,7 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.codec.BinaryDiff;
-import dev.muster.sharding.saga.PinnedPlan;
+import dev.muster.sharding.foundation.codec.BinaryDiff;
+import dev.muster.sharding.workflow.saga.PinnedPlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

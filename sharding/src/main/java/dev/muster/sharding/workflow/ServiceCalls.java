@@ -3,7 +3,7 @@ package dev.muster.sharding.workflow;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

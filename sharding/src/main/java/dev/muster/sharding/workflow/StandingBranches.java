@@ -1,7 +1,7 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.saga.Decisions;
-import dev.muster.sharding.saga.StepGraph;
+import dev.muster.sharding.workflow.saga.Decisions;
+import dev.muster.sharding.workflow.saga.StepGraph;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

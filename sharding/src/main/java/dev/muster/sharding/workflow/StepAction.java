@@ -1,9 +1,9 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.WorkflowAction;
-import dev.muster.sharding.codec.EncodedValue;
-import dev.muster.sharding.request.EntityName;
-import dev.muster.sharding.saga.AwaitedInput;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.workflow.saga.AwaitedInput;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

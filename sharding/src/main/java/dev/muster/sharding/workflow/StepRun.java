@@ -1,8 +1,8 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.saga.Saga;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.SagaProgress;
+import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Instant;
 
 /**

@@ -2,12 +2,12 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.codec.TypeProtocol;
-import dev.muster.sharding.codec.WireNames;
-import dev.muster.sharding.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.delivery.Reminders;
-import dev.muster.sharding.request.IdempotencyKey;
-import dev.muster.sharding.saga.Saga;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.workflow.saga.Saga;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

@@ -1,14 +1,14 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.routing.OwnershipEpoch;
+import dev.muster.sharding.cluster.routing.OwnershipOutput;
+import dev.muster.sharding.cluster.routing.OwnershipOutput.Drain;
+import dev.muster.sharding.cluster.routing.OwnershipOutput.Located;
+import dev.muster.sharding.cluster.routing.OwnershipOutput.Quiesced;
+import dev.muster.sharding.cluster.routing.OwnershipOutput.Released;
+import dev.muster.sharding.cluster.routing.OwnershipOutput.Reopen;
 import dev.muster.sharding.explore.Item.Kind;
-import dev.muster.sharding.routing.OwnershipEpoch;
-import dev.muster.sharding.routing.OwnershipOutput;
-import dev.muster.sharding.routing.OwnershipOutput.Drain;
-import dev.muster.sharding.routing.OwnershipOutput.Located;
-import dev.muster.sharding.routing.OwnershipOutput.Quiesced;
-import dev.muster.sharding.routing.OwnershipOutput.Released;
-import dev.muster.sharding.routing.OwnershipOutput.Reopen;
 import java.util.List;
 
 /**

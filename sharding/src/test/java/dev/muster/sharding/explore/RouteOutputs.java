@@ -1,11 +1,11 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.sharding.cluster.routing.RouteOutput;
+import dev.muster.sharding.cluster.routing.RouteOutput.Close;
+import dev.muster.sharding.cluster.routing.RouteOutput.Flush;
+import dev.muster.sharding.cluster.routing.RouteOutput.Locate;
+import dev.muster.sharding.cluster.routing.RouteOutput.Open;
 import dev.muster.sharding.explore.Item.Kind;
-import dev.muster.sharding.routing.RouteOutput;
-import dev.muster.sharding.routing.RouteOutput.Close;
-import dev.muster.sharding.routing.RouteOutput.Flush;
-import dev.muster.sharding.routing.RouteOutput.Locate;
-import dev.muster.sharding.routing.RouteOutput.Open;
 import java.util.ArrayList;
 
 /** Performs the outputs of a node's route in the model. */

@@ -1,8 +1,8 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.routing.OwnershipEpoch;
-import dev.muster.sharding.routing.ShardRoute;
+import dev.muster.sharding.cluster.routing.OwnershipEpoch;
+import dev.muster.sharding.cluster.routing.ShardRoute;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

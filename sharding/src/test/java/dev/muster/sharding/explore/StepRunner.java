@@ -1,9 +1,9 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.routing.RouteOutput;
+import dev.muster.sharding.cluster.routing.ShardRoute;
 import dev.muster.sharding.explore.ModelThread.Phase;
-import dev.muster.sharding.routing.RouteOutput;
-import dev.muster.sharding.routing.ShardRoute;
 import java.util.List;
 
 /**

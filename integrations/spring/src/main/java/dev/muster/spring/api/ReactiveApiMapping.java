@@ -7,7 +7,7 @@ import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.web.ServerSentEvents;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.spring.sse.ReactiveEventsWriter;
 import java.io.ByteArrayOutputStream;
 import java.security.Principal;

@@ -8,7 +8,7 @@ import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.web.ServerSentEvents;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.spring.sse.ServletEventsHandler;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;

@@ -7,7 +7,7 @@ import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.ApiSettings;
 import dev.muster.runtime.web.ServerSentEvents;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;

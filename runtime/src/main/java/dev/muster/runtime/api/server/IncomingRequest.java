@@ -4,7 +4,7 @@ import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.web.Utf8;
-import dev.muster.sharding.json.ProblemType;
+import dev.muster.sharding.foundation.json.ProblemType;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.HttpHeaderNames;

@@ -5,8 +5,8 @@ import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.UndoContext.Cause;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.workflow.saga.SagaPhase;
 import java.util.stream.Stream;
 
 /** Decides whether the scenario contains a cause for the failure of a step. */

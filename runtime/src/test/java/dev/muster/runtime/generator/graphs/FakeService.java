@@ -3,7 +3,7 @@ package dev.muster.runtime.generator.graphs;
 import dev.muster.runtime.generator.PlannedFailure;
 import dev.muster.sharding.CallHadNoEffect;
 import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.simulation.VirtualScheduler;
+import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.muster.runtime.generator.graphs.GraphWorkflow.Child;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Grandchild;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Root;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@ package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
-import dev.muster.sharding.saga.SagaPhase;
-import dev.muster.sharding.saga.SagaProgress;
-import dev.muster.sharding.saga.WorkflowState;
+import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
+import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -5,7 +5,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.generator.GeneratedScenario;
 import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;

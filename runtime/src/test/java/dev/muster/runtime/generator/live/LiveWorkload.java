@@ -3,7 +3,7 @@ package dev.muster.runtime.generator.live;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

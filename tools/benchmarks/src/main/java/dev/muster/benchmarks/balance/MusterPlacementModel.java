@@ -1,9 +1,9 @@
 package dev.muster.benchmarks.balance;
 
-import dev.muster.sharding.placement.HomePlacement;
-import dev.muster.sharding.placement.PlacementHost;
-import dev.muster.sharding.placement.ShardAllocation;
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.HomePlacement;
+import dev.muster.sharding.cluster.placement.PlacementHost;
+import dev.muster.sharding.cluster.placement.ShardAllocation;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.muster.benchmarks.load;
 
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

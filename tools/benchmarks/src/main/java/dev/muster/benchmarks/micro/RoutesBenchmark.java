@@ -1,8 +1,8 @@
 package dev.muster.benchmarks.micro;
 
-import dev.muster.sharding.placement.HomePlacement;
-import dev.muster.sharding.placement.PlacementHost;
-import dev.muster.sharding.placement.ShardId;
+import dev.muster.sharding.cluster.placement.HomePlacement;
+import dev.muster.sharding.cluster.placement.PlacementHost;
+import dev.muster.sharding.cluster.placement.ShardId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;

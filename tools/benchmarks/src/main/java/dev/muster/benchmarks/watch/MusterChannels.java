@@ -7,7 +7,7 @@ import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.subscription.TopicEntity;
+import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,0 +1,112 @@
+package dev.muster.sharding.bridge.startup;
+
+import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+
+/**
+ * Keeps the {@link SettingsRecord} in the durable state store, under a persistence id that no entity can have. It is
+ * separate from the release contract, because older versions of Muster drop unknown lines when they rewrite the
+ * contract. All methods block.
+ */
+final class SettingsStore {
+    private static final String PERSISTENCE_ID = "muster settings|";
+    private static final String WIRE_NAME = "settings";
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int MAX_BACKOFF_MILLIS = 200;
+
+    private final ActorSystem system;
+    private final StoreScanner scanner;
+
+    SettingsStore(ActorSystem system, StoreScanner scanner) {
+        this.system = system;
+        this.scanner = scanner;
+    }
+
+    /** Reads the record without taking its write fence. */
+    SettingsRecord read() {
+        return withRetries(() ->
+                scanner.readState(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+    }
+
+    /**
+     * Updates the record atomically, and skips the write if {@code change} leaves it unchanged. The function may run
+     * several times.
+     */
+    void update(UnaryOperator<SettingsRecord> change) {
+        withRetries(() -> {
+            SettingsRecord current = read();
+            return change.apply(current).equals(current) ? current : readAndReplace(change);
+        });
+    }
+
+    /** This read takes the write fence, so the write fails if another node has taken the fence since. */
+    private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
+        DurableStateUpdateStore<Object> states = TypeStorage.durableStateStore(system);
+        GetObjectResult<Object> found = await(states.getObject(PERSISTENCE_ID));
+        SettingsRecord next = change.apply(
+                found.value().map(value -> decode((StoredState) value)).orElse(SettingsRecord.EMPTY));
+        Cbor text = new Cbor(next.toText().getBytes(StandardCharsets.UTF_8));
+        await(states.upsertObject(
+                PERSISTENCE_ID, found.revision() + 1, new StoredState(new EncodedValue(WIRE_NAME, text)), ""));
+        return next;
+    }
+
+    private static SettingsRecord decode(StoredState stored) {
+        return SettingsRecord.parse(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Retries because nodes that start together take the fence from each other, and because the store may still be
+     * starting.
+     */
+    private static SettingsRecord withRetries(Supplier<SettingsRecord> attempt) {
+        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+        while (true) {
+            try {
+                return attempt.get();
+            } catch (IllegalStateException failure) {
+                if (System.nanoTime() - deadlineNanos >= 0) {
+                    throw newStartupFailure(failure);
+                }
+            }
+            try {
+                Thread.sleep(ThreadLocalRandom.current().nextInt(MAX_BACKOFF_MILLIS));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new StartupRejectedException("Startup was interrupted while reading the stored settings", e);
+            }
+        }
+    }
+
+    private static StartupRejectedException newStartupFailure(IllegalStateException failure) {
+        return new StartupRejectedException(
+                "Failed to access the stored settings for " + TIMEOUT.toSeconds()
+                        + " s; check that the store is reachable: " + failure.getMessage(),
+                failure);
+    }
+
+    private static <T> T await(CompletionStage<T> stage) {
+        try {
+            return stage.toCompletableFuture().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IllegalStateException(String.valueOf(e.getCause() == null ? e : e.getCause()), e);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package dev.muster.sharding.cluster.placement;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.log.OneLineLogger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Polls the hosts for their {@link LoadReport}s, and runs the {@link Rebalancer} of each entity type and the
+ * {@link LoadBalancer} of them all. Every node has one instance, but it is active only on the oldest member, which runs
+ * the coordinators of all types. Nothing is stored or replicated, so a new coordinator starts without history. Thread
+ * safe.
+ */
+public final class ShardBalancing {
+    private static final Logger LOG = OneLineLogger.of(ShardBalancing.class);
+    private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(5);
+    private static final int MIN_POLLS_PER_MEASUREMENT = 6;
+
+    private final BiConsumer<String, String> requestReport;
+    private final long pollIntervalNanos;
+    private final LoadBalancer loadBalancer;
+    private final Map<String, CoordinatedType> types = new TreeMap<>();
+
+    private static final class CoordinatedType {
+        private final Rebalancer rebalancer;
+        private List<PlacementMember> polledPeers = List.of();
+        private long polledNanos;
+        /** The latest layout, or null if the type has no host. */
+        private @Nullable ShardLayout layout;
+
+        private boolean isSettled;
+
+        CoordinatedType(PlacementPolicy policy) {
+            rebalancer = new Rebalancer(policy);
+        }
+    }
+
+    /**
+     * Creates the instance of a node.
+     *
+     * @param requestReport asks the member at an address, the first argument, for its report on an entity type
+     */
+    public ShardBalancing(Config config, BiConsumer<String, String> requestReport) {
+        LoadBalancingSettings settings = readSettings(config);
+        this.requestReport = requestReport;
+        this.pollIntervalNanos =
+                Math.min(MAX_POLL_INTERVAL.toNanos(), settings.interval().toNanos() / MIN_POLLS_PER_MEASUREMENT);
+        this.loadBalancer = new LoadBalancer(settings, System.nanoTime());
+    }
+
+    /**
+     * Reads {@code muster.load-balancing} from a node's configuration.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
+    public static LoadBalancingSettings readSettings(Config config) {
+        Config section = config.getConfig("muster.load-balancing");
+        return new LoadBalancingSettings(
+                section.getBoolean("enabled"), section.getInt("min-rate"), section.getDuration("interval"));
+    }
+
+    public synchronized void onReport(String typeName, String address, LoadReport report) {
+        CoordinatedType type = types.get(typeName);
+        if (type != null) {
+            type.rebalancer.onReport(address, report);
+            loadBalancer.onReport(typeName, address, report, System.nanoTime());
+        }
+    }
+
+    /** Returns the shards of a type that should start moving now. Called at every rebalance interval. */
+    synchronized SortedSet<ShardId> shardsToMove(String typeName, PlacementPolicy policy, ShardLayout layout) {
+        long nowNanos = System.nanoTime();
+        CoordinatedType type = types.computeIfAbsent(typeName, name -> new CoordinatedType(policy));
+        pollIfDue(typeName, type, layout, nowNanos);
+        SortedSet<ShardId> due = type.rebalancer.shardsToMove(layout, nowNanos);
+        type.isSettled = due.isEmpty()
+                && layout.moving().isEmpty()
+                && layout.isStable()
+                && !type.rebalancer.hasPlan()
+                && type.layout != null
+                && type.layout.peers().equals(layout.peers());
+        type.layout = layout;
+        balanceLoad(nowNanos);
+        return due;
+    }
+
+    /** Returns the cause of the moves that {@link #shardsToMove} has just returned, if there were any. */
+    synchronized MoveCause moveCause(String typeName) {
+        CoordinatedType type = types.get(typeName);
+        return type == null ? MoveCause.QUOTA : type.rebalancer.moveCause();
+    }
+
+    /** Excludes a type whose shards cannot move from load balancing, so that it does not hold up the others. */
+    synchronized void suspend(String typeName) {
+        CoordinatedType type = types.get(typeName);
+        if (type != null) {
+            type.layout = null;
+        }
+    }
+
+    /** See {@link Rebalancer#plannedHosts}. */
+    synchronized SortedMap<ShardId, String> plannedHosts(String typeName, List<PlacementMember> peers) {
+        CoordinatedType type = types.get(typeName);
+        return type == null ? new TreeMap<>() : type.rebalancer.plannedHosts(peers);
+    }
+
+    private void balanceLoad(long nowNanos) {
+        SortedMap<String, ShardLayout> layouts = new TreeMap<>();
+        for (Map.Entry<String, CoordinatedType> entry : types.entrySet()) {
+            ShardLayout layout = entry.getValue().layout;
+            if (layout != null) {
+                if (!entry.getValue().isSettled) {
+                    loadBalancer.rest(nowNanos);
+                    return;
+                }
+                layouts.put(entry.getKey(), layout);
+            }
+        }
+        for (LoadBalancer.Output output : loadBalancer.tick(layouts, nowNanos)) {
+            if (output instanceof LoadBalancer.Move move) {
+                startMove(move, nowNanos);
+            } else if (output instanceof LoadBalancer.HotKey hotKey) {
+                logHotKey(hotKey);
+            } else {
+                throw new AssertionError("unhandled " + output);
+            }
+        }
+    }
+
+    private void startMove(LoadBalancer.Move move, long nowNanos) {
+        types.forEach((name, type) -> {
+            type.rebalancer.yieldToLoad();
+            if (name.equals(move.type())) {
+                type.rebalancer.startMove(move, nowNanos);
+            }
+        });
+        LOG.info(
+                "Moving shard [{}] of [{}] from [{}] to [{}]{} to balance the load: it receives {} of that node's {} messages per second",
+                move.shard(),
+                move.type(),
+                move.from(),
+                move.to(),
+                move.returned() == null ? "" : " in exchange for shard [" + move.returned() + "]",
+                Math.round(move.shardRate()),
+                Math.round(move.hostRate()));
+    }
+
+    private static void logHotKey(LoadBalancer.HotKey hotKey) {
+        LOG.warn(
+                "Hot key: {} [{}] receives {} of the {} messages per second of the overloaded node [{}]. Its shard [{}] stays there. To spread this load, split the entity.",
+                hotKey.type(),
+                hotKey.entityId(),
+                Math.round(hotKey.entityRate()),
+                Math.round(hotKey.hostRate()),
+                hotKey.host(),
+                hotKey.shard());
+    }
+
+    /** Also polls when the members change, because shards are then about to move. */
+    private void pollIfDue(String typeName, CoordinatedType type, ShardLayout layout, long nowNanos) {
+        boolean isDue = !layout.peers().equals(type.polledPeers) || nowNanos - type.polledNanos >= pollIntervalNanos;
+        if (isDue && layout.allHostsReport()) {
+            type.polledPeers = layout.peers();
+            type.polledNanos = nowNanos;
+            for (PlacementHost host : layout.placement().hosts()) {
+                if (!layout.shardsOn(host.address()).isEmpty()) {
+                    requestReport.accept(host.address(), typeName);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.ActorSystem;
+
+/**
+ * Keeps the release contract in the durable state store, under a persistence id that no entity can have. Thread safe.
+ */
+final class DurableContractStore implements ContractStore {
+    private static final String PERSISTENCE_ID = "muster contract|";
+    private static final String WIRE_NAME = "contract";
+
+    private final ActorSystem system;
+
+    DurableContractStore(ActorSystem system) {
+        this.system = system;
+    }
+
+    @Override
+    public CompletionStage<StoredContract> read() {
+        return TypeStorage.durableStateStore(system)
+                .getObject(PERSISTENCE_ID)
+                .thenApply(stored -> new StoredContract(
+                        stored.revision(),
+                        stored.value().map(DurableContractStore::decodeContract).orElse(ReleaseContract.EMPTY)));
+    }
+
+    @Override
+    public CompletionStage<?> replace(StoredContract previous, ReleaseContract next) {
+        byte[] text = String.join("\n", next.toText()).getBytes(StandardCharsets.UTF_8);
+        return TypeStorage.durableStateStore(system)
+                .upsertObject(
+                        PERSISTENCE_ID,
+                        previous.revision() + 1,
+                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text))),
+                        "");
+    }
+
+    private static ReleaseContract decodeContract(Object value) {
+        if (value instanceof StoredState stored && stored.state().name().equals(WIRE_NAME)) {
+            List<String> text =
+                    Arrays.asList(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8).split("\n", -1));
+            return ReleaseContract.parse(text);
+        }
+        throw new IllegalStateException("The stored release contract has an unexpected type: " + value.getClass());
+    }
+}

@@ -1,0 +1,509 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.foundation.codec.OtherRelease;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.DataRisk;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The record, kept in the store, of the schemas in which entities are stored. The release that the contract describes
+ * must be able to read everything that is written. Immutable.
+ *
+ * <p>A node reads the contract before it joins, and a release that would lose stored data is rejected. A release with
+ * different schemas writes only what the contract's release can read, until all members run the new release. The
+ * contract is then <em>{@linkplain #settleTo settled}</em>, which means that the new release becomes the contract's
+ * release.
+ *
+ * @param types the schemas, by entity type name
+ * @param steps the step names, by workflow name; used only for a warning, so an older version of Muster may drop them
+ * @param absentTypes the types that the contract's release does not host, because a newer release is introducing them
+ *     or because they were dropped
+ * @param joinedReleases the protocol lines of the other releases that have joined since the contract was settled, by
+ *     protocol hash. Members check the requests that they store against these. An older version of Muster drops this
+ *     and {@code absentTypes} when it rewrites the contract
+ */
+@Pure
+public record ReleaseContract(
+        SortedMap<String, TypeContract> types,
+        SortedMap<String, WorkflowStepHistory> steps,
+        SortedSet<String> absentTypes,
+        SortedMap<String, List<String>> joinedReleases) {
+    /** The contract of a store that has none yet. */
+    public static final ReleaseContract EMPTY = new ReleaseContract(Collections.emptySortedMap());
+
+    /** A new type that shares this fraction of its protocol lines with a missing type has probably been renamed. */
+    private static final double RENAME_SIMILARITY_THRESHOLD = 0.5;
+
+    /** Ends the lines of a joined release, unless its version of Muster accepts undeclared replacements. */
+    private static final String CHECKED_LINE = "replacements-checked";
+
+    public ReleaseContract {
+        types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
+        steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+        absentTypes = Collections.unmodifiableSortedSet(new TreeSet<>(absentTypes));
+        joinedReleases = Collections.unmodifiableSortedMap(new TreeMap<>(joinedReleases));
+    }
+
+    /** Creates a contract without steps, absent types or joined releases. */
+    public ReleaseContract(SortedMap<String, TypeContract> types) {
+        this(types, Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedMap());
+    }
+
+    /**
+     * The part of the contract for one entity type.
+     *
+     * @param currentLines the protocol lines of the schema that must be able to read new writes
+     * @param legacyLines for each earlier schema, the lines that describe its stored data, which may still be in the
+     *     store
+     * @param abortedLines the same for each release that joined, but never became the contract's release
+     * @param hasOtherRelease whether a release with a different schema has joined since the contract was settled
+     */
+    public record TypeContract(
+            List<String> currentLines,
+            List<List<String>> legacyLines,
+            List<List<String>> abortedLines,
+            boolean hasOtherRelease) {
+        public TypeContract {
+            currentLines = List.copyOf(currentLines);
+            legacyLines = List.copyOf(legacyLines);
+            abortedLines = List.copyOf(abortedLines);
+        }
+
+        TypeContract(List<String> lines) {
+            this(lines, List.of(), List.of(), false);
+        }
+
+        TypeContract withAborted(List<String> stored) {
+            if (stored.equals(storedLines(currentLines))
+                    || legacyLines.contains(stored)
+                    || abortedLines.contains(stored)) {
+                return this;
+            }
+            List<List<String>> all = new ArrayList<>(abortedLines);
+            all.add(stored);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease);
+        }
+
+        TypeContract withOtherRelease() {
+            return new TypeContract(currentLines, legacyLines, abortedLines, true);
+        }
+
+        /** Returns the entry that replaces this one once all members have the given protocol lines. */
+        TypeContract settleTo(List<String> lines) {
+            if (currentLines.equals(lines)) {
+                return new TypeContract(currentLines, legacyLines, abortedLines, false);
+            }
+            List<String> stored = storedLines(currentLines);
+            List<List<String>> all = new ArrayList<>(legacyLines);
+            if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
+                all.add(stored);
+            }
+            return new TypeContract(lines, all, abortedLines, false);
+        }
+
+        private static List<String> storedLines(List<String> lines) {
+            return EntitySchema.parse(lines).values().stream()
+                    .flatMap(schema -> schema.storedDataLines().stream())
+                    .toList();
+        }
+    }
+
+    /**
+     * Returns one message for each kind of data that a release with these protocols would lose if it were stored; empty
+     * if the release can read everything.
+     */
+    public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
+        return Stream.concat(
+                        findRenamedTypes(protocols).stream(),
+                        findRisks(protocols).stream()
+                                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                                .map(DataRisk::toString))
+                .distinct()
+                .toList();
+    }
+
+    List<String> findRenamedTypes(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> !types.containsKey(protocol.name()))
+                .flatMap(protocol -> findProbableRename(protocol, protocols).stream())
+                .toList();
+    }
+
+    /** Returns what any release may have stored that a release with these protocols would not read whole. */
+    public List<DataRisk> findRisks(Collection<TypeProtocol> protocols) {
+        return findRisksFrom(
+                protocols,
+                type -> Stream.of(type.legacyLines(), type.abortedLines(), joinedReleases.values())
+                        .flatMap(Collection::stream));
+    }
+
+    /** Returns the likely risks in what the contract's release and the given members may store from now on. */
+    public List<DataRisk> findOngoingRisks(Collection<TypeProtocol> protocols, Set<String> memberHashes) {
+        return findRisksFrom(
+                        protocols,
+                        type -> memberHashes.stream()
+                                .sorted()
+                                .map(hash -> joinedReleases.getOrDefault(hash, List.of())))
+                .stream()
+                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                .filter(risk -> !risk.storedName().isEmpty() || !absentTypes.contains(risk.typeName()))
+                .toList();
+    }
+
+    /** Returns a reason why a release cannot serve beside the contract's release or the given members. */
+    public Optional<DataRisk> findExclusiveRisk(Collection<TypeProtocol> protocols, Set<String> memberHashes) {
+        return findOngoingRisks(protocols, memberHashes).stream()
+                .filter(risk -> risk.kind() == DataRisk.Kind.EXCLUSIVE)
+                .findFirst();
+    }
+
+    /**
+     * Compares a release with the contract's release and with other writers. A risk that the contract's release has too
+     * is left out: it was ruled out or accepted when that release was admitted, and every later write was checked
+     * against that release.
+     */
+    private List<DataRisk> findRisksFrom(
+            Collection<TypeProtocol> protocols, Function<TypeContract, Stream<List<String>>> otherWriters) {
+        Set<DataRisk> risks = new LinkedHashSet<>();
+        for (TypeProtocol protocol : protocols) {
+            String name = protocol.name();
+            TypeContract type = types.get(name);
+            if (type == null) {
+                continue;
+            }
+            List<EntitySchema> unchecked =
+                    schemasIn(joinedReleases.values().stream().filter(lines -> !lines.contains(CHECKED_LINE)), name);
+            EntitySchema current = readerSchema(name).orElse(EntitySchema.empty(name));
+            for (EntitySchema writer :
+                    schemasIn(Stream.concat(Stream.of(type.currentLines()), otherWriters.apply(type)), name)) {
+                List<DataRisk> found = SchemaComparison.findRisks(writer, protocol.schema());
+                if (found.isEmpty()) {
+                    continue;
+                }
+                List<DataRisk> accepted = new ArrayList<>(SchemaComparison.findRisks(writer, current));
+                unchecked.stream()
+                        .flatMap(reader -> SchemaComparison.findRisks(writer, reader).stream())
+                        .filter(risk -> risk.replacement() != null)
+                        .forEach(accepted::add);
+                found.stream()
+                        .filter(risk -> accepted.stream().noneMatch(risk::isSameAs))
+                        .forEach(risks::add);
+            }
+        }
+        return List.copyOf(risks);
+    }
+
+    /** Returns the schemas of a type in the joined releases whose protocol hash matches. */
+    List<EntitySchema> joinedSchemas(String typeName, Predicate<String> isMemberHash) {
+        return schemasIn(
+                joinedReleases.entrySet().stream()
+                        .filter(release -> isMemberHash.test(release.getKey()))
+                        .map(Map.Entry::getValue),
+                typeName);
+    }
+
+    private static List<EntitySchema> schemasIn(Stream<List<String>> releases, String typeName) {
+        String prefix = typeName + " ";
+        return releases.map(lines ->
+                        lines.stream().filter(line -> line.startsWith(prefix)).toList())
+                .flatMap(lines -> EntitySchema.parse(lines).values().stream())
+                .toList();
+    }
+
+    /**
+     * Returns a warning for each workflow type that lacks a step that stored workflows may be at or may have to
+     * compensate.
+     */
+    List<String> findMissingSteps(Collection<TypeProtocol> protocols) {
+        List<String> problems = new ArrayList<>();
+        for (TypeProtocol protocol : protocols) {
+            List<String> missing = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY)
+                    .findMissingIn(protocol.steps());
+            if (!missing.isEmpty()) {
+                problems.add(protocol.name() + ": this release does not have the steps " + missing
+                        + " of the previous release; workflows that are at one of them, or must compensate "
+                        + "one, are stuck until a release restores the step or an operator skips it");
+            }
+        }
+        return problems;
+    }
+
+    /** Returns a message if a type that is new to the contract resembles a stored type that this release lacks. */
+    private Optional<String> findProbableRename(TypeProtocol protocol, Collection<TypeProtocol> all) {
+        if (protocol.hasExplicitName() || !protocol.schema().isPersistent()) {
+            return Optional.empty();
+        }
+        Set<String> known = new HashSet<>(all.stream().map(TypeProtocol::name).toList());
+        return types.entrySet().stream()
+                .filter(type -> !known.contains(type.getKey()))
+                .filter(type -> isSimilar(
+                        type.getKey(),
+                        type.getValue().currentLines(),
+                        protocol.name(),
+                        protocol.schema().lines()))
+                .map(type -> protocol.name() + " is new, and looks like " + type.getKey()
+                        + ", whose entities are stored and would not be found; if it was renamed, write @Wire(\""
+                        + type.getKey() + "\") on the class; if not, write @Wire(\"" + protocol.name() + "\") there")
+                .findFirst();
+    }
+
+    private static boolean isSimilar(String name, List<String> lines, String otherName, List<String> otherLines) {
+        Set<String> common = stripTypeName(name, lines);
+        common.retainAll(stripTypeName(otherName, otherLines));
+        return common.size() >= RENAME_SIMILARITY_THRESHOLD * Math.min(lines.size(), otherLines.size());
+    }
+
+    private static Set<String> stripTypeName(String typeName, List<String> lines) {
+        return new HashSet<>(
+                lines.stream().map(line -> line.substring(typeName.length())).toList());
+    }
+
+    /**
+     * Returns the contract after a node with these types has joined. New types are added, and types with a different
+     * schema are flagged but keep their current schema.
+     */
+    public ReleaseContract withJoinedTypes(Collection<TypeProtocol> protocols) {
+        SortedMap<String, WorkflowStepHistory> nextSteps = new TreeMap<>(steps);
+        SortedMap<String, TypeContract> next = new TreeMap<>(types);
+        SortedSet<String> nextAbsent = new TreeSet<>(absentTypes);
+        for (TypeProtocol protocol : persistentOnly(protocols)) {
+            if (!types.isEmpty() && !types.containsKey(protocol.name())) {
+                nextAbsent.add(protocol.name());
+            }
+            List<String> lines = protocol.schema().lines();
+            next.merge(
+                    protocol.name(),
+                    new TypeContract(lines),
+                    (typeContract, own) ->
+                            typeContract.currentLines().equals(lines) ? typeContract : typeContract.withOtherRelease());
+            WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
+            if (!protocol.steps().isEmpty()) {
+                nextSteps.put(protocol.name(), before.withJoinedRelease(protocol.steps()));
+            }
+        }
+        return new ReleaseContract(next, nextSteps, nextAbsent, joinedReleases);
+    }
+
+    /** Adds the protocol lines of a joining release, unless it is the contract's own release. */
+    public ReleaseContract withJoinedRelease(String protocolHash, Collection<TypeProtocol> protocols) {
+        if (isSettledFor(protocols)) {
+            return this;
+        }
+        SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
+        List<String> lines = new ArrayList<>(linesOf(schemasOf(protocols)));
+        if (!lines.equals(next.get(protocolHash))) {
+            lines.add(CHECKED_LINE);
+        }
+        next.put(protocolHash, List.copyOf(lines));
+        return new ReleaseContract(types, steps, absentTypes, next);
+    }
+
+    /** Returns whether these protocols have exactly the persistent types and schemas of the contract's release. */
+    boolean isSettledFor(Collection<TypeProtocol> protocols) {
+        return linesOf(hostedSchemas()).equals(linesOf(schemasOf(protocols)));
+    }
+
+    /**
+     * Returns the releases that must be able to read the requests that a node with these protocols stores. These are
+     * the contract's release, which may be rolled back to, and the releases of the current members.
+     *
+     * @param memberHashes the protocol hashes of the members that run another release
+     */
+    List<OtherRelease> otherReleases(Collection<TypeProtocol> protocols, Collection<String> memberHashes) {
+        SortedMap<String, EntitySchema> own = schemasOf(protocols);
+        List<OtherRelease> others = new ArrayList<>();
+        if (!isSettledFor(protocols)) {
+            others.add(new OtherRelease(own, hostedSchemas()));
+        }
+        joinedReleases.forEach((hash, lines) -> {
+            if (memberHashes.contains(hash)) {
+                others.add(new OtherRelease(own, EntitySchema.parse(lines)));
+            }
+        });
+        return others;
+    }
+
+    /**
+     * Returns the schemas in which pending requests to a type may have been stored. Every release stores only what the
+     * contract's release can read. That rule does not restrict an absent type, so for such a type the schemas of all
+     * joined releases are included.
+     */
+    public List<EntitySchema> requestWriterSchemas(String typeName) {
+        List<EntitySchema> writers =
+                new ArrayList<>(readerSchema(typeName).stream().toList());
+        if (absentTypes.contains(typeName)) {
+            writers.addAll(joinedSchemas(typeName, hash -> true));
+        }
+        return writers;
+    }
+
+    /** Returns whether a rollout has ended without a type, and no release with it has joined since. */
+    public boolean wasDropped(String typeName) {
+        return absentTypes.contains(typeName)
+                && joinedSchemas(typeName, hash -> true).isEmpty();
+    }
+
+    /** Returns the schemas of the persistent types that the contract's release hosts. */
+    private SortedMap<String, EntitySchema> hostedSchemas() {
+        return EntitySchema.parse(types.entrySet().stream()
+                .filter(type -> !absentTypes.contains(type.getKey()))
+                .flatMap(type -> type.getValue().currentLines().stream())
+                .toList());
+    }
+
+    private static SortedMap<String, EntitySchema> schemasOf(Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> schemas = new TreeMap<>();
+        persistentOnly(protocols).forEach(protocol -> schemas.put(protocol.name(), protocol.schema()));
+        return schemas;
+    }
+
+    private static List<String> linesOf(SortedMap<String, EntitySchema> types) {
+        return types.values().stream()
+                .flatMap(schema -> schema.lines().stream())
+                .toList();
+    }
+
+    /** Returns the contract for the time when all members run the release with these protocols. */
+    public ReleaseContract settleTo(Collection<TypeProtocol> protocols) {
+        SortedMap<String, TypeContract> next = new TreeMap<>(types);
+        for (TypeProtocol protocol : persistentOnly(protocols)) {
+            List<String> lines = protocol.schema().lines();
+            next.compute(
+                    protocol.name(),
+                    (name, typeContract) ->
+                            typeContract == null ? new TypeContract(lines) : typeContract.settleTo(lines));
+        }
+        joinedReleases
+                .values()
+                .forEach(lines -> EntitySchema.parse(lines)
+                        .forEach((name, schema) -> next.computeIfPresent(
+                                name, (same, type) -> type.withAborted(schema.storedDataLines()))));
+        SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
+        nextAbsent.removeAll(schemasOf(protocols).keySet());
+        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap());
+    }
+
+    private static List<TypeProtocol> persistentOnly(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> protocol.schema().isPersistent())
+                .toList();
+    }
+
+    /**
+     * Returns the schema that must be able to read what entities of a type write; empty if the type is not in the
+     * contract.
+     */
+    public Optional<EntitySchema> readerSchema(String typeName) {
+        return Optional.ofNullable(types.get(typeName))
+                .flatMap(typeContract -> Optional.ofNullable(
+                        EntitySchema.parse(typeContract.currentLines()).get(typeName)));
+    }
+
+    /**
+     * Returns the stored form of the contract. Each line starts with a marker and a space:
+     *
+     * <ul>
+     *   <li>{@code =} for a protocol line of the current schema
+     *   <li>a number n for a line of the n-th legacy schema
+     *   <li>{@code ~} and a number n for a line of the n-th aborted schema
+     *   <li>{@code ?} for a type that a release with a different schema has joined
+     *   <li>{@code >} for the steps of a workflow
+     *   <li>{@code -} for an absent type
+     *   <li>{@code +} and a protocol hash for a line of a joined release
+     * </ul>
+     */
+    public List<String> toText() {
+        List<String> text = new ArrayList<>();
+        for (Map.Entry<String, TypeContract> type : types.entrySet()) {
+            TypeContract typeContract = type.getValue();
+            typeContract.currentLines().forEach(line -> text.add("= " + line));
+            addNumbered(text, "", typeContract.legacyLines());
+            addNumbered(text, "~", typeContract.abortedLines());
+            if (typeContract.hasOtherRelease()) {
+                text.add("? " + type.getKey());
+            }
+        }
+        steps.forEach((name, names) -> text.add("> " + name + " " + names.toText()));
+        absentTypes.forEach(name -> text.add("- " + name));
+        joinedReleases.forEach((hash, lines) -> lines.forEach(line -> text.add("+" + hash + " " + line)));
+        return text;
+    }
+
+    private static void addNumbered(List<String> text, String prefix, List<List<String>> schemas) {
+        for (int number = 0; number < schemas.size(); number++) {
+            String marker = prefix + number + " ";
+            schemas.get(number).forEach(line -> text.add(marker + line));
+        }
+    }
+
+    /**
+     * Parses the output of {@link #toText}. Lines with an unknown marker, which a later version of Muster may add, are
+     * ignored.
+     */
+    public static ReleaseContract parse(List<String> text) {
+        SortedMap<String, List<String>> currentLines = new TreeMap<>();
+        SortedMap<String, SortedMap<Integer, List<String>>> legacyLines = new TreeMap<>();
+        SortedMap<String, SortedMap<Integer, List<String>>> abortedLines = new TreeMap<>();
+        Set<String> typesWithOtherRelease = new HashSet<>();
+        SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
+        SortedSet<String> absentTypes = new TreeSet<>();
+        SortedMap<String, List<String>> joinedReleases = new TreeMap<>();
+        for (String line : text) {
+            int space = line.indexOf(' ');
+            String marker = line.substring(0, Math.max(0, space));
+            String rest = line.substring(space + 1);
+            String typeName = rest.split(" ", 2)[0];
+            if (marker.equals("=")) {
+                currentLines
+                        .computeIfAbsent(typeName, name -> new ArrayList<>())
+                        .add(rest);
+            } else if (marker.equals("?")) {
+                typesWithOtherRelease.add(typeName);
+            } else if (marker.equals("-")) {
+                absentTypes.add(typeName);
+            } else if (marker.startsWith("+")) {
+                joinedReleases
+                        .computeIfAbsent(marker.substring(1), hash -> new ArrayList<>())
+                        .add(rest);
+            } else if (marker.equals(">")) {
+                steps.put(typeName, WorkflowStepHistory.parse(rest.substring(typeName.length() + 1)));
+            } else if (marker.matches("~?\\d{1,9}")) {
+                (marker.startsWith("~") ? abortedLines : legacyLines)
+                        .computeIfAbsent(typeName, name -> new TreeMap<>())
+                        .computeIfAbsent(Integer.parseInt(marker.replace("~", "")), number -> new ArrayList<>())
+                        .add(rest);
+            }
+        }
+        SortedMap<String, TypeContract> types = new TreeMap<>();
+        currentLines.forEach((name, lines) -> types.put(
+                name,
+                new TypeContract(
+                        lines,
+                        new ArrayList<>(legacyLines
+                                .getOrDefault(name, Collections.emptySortedMap())
+                                .values()),
+                        new ArrayList<>(abortedLines
+                                .getOrDefault(name, Collections.emptySortedMap())
+                                .values()),
+                        typesWithOtherRelease.contains(name))));
+        return new ReleaseContract(types, steps, absentTypes, joinedReleases);
+    }
+}

@@ -1,0 +1,299 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.codec.OtherRelease;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.DataRisk;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.slf4j.Logger;
+
+/**
+ * Keeps the entity types of this node consistent with the release contract in the store. It checks the contract before
+ * the node serves requests, configures each type's {@link RolloutGuard} from it, and settles it once all members run
+ * this release. Thread safe.
+ */
+public final class ReleaseManager {
+    private static final Logger LOG = OneLineLogger.of(ReleaseManager.class);
+    private static final long RETRY_MILLIS = 100;
+    private static final int MAX_RETRIES = 300;
+
+    private final String protocolHash;
+    private final Supplier<Collection<TypeProtocol>> protocols;
+    private final Function<String, RolloutGuard> rollouts;
+    private final ContractStore store;
+    private final Executor retryExecutor;
+    /** The contract that this node last joined or settled. */
+    private volatile ReleaseContract appliedContract = ReleaseContract.EMPTY;
+
+    private volatile boolean differsFromContract;
+
+    /** The protocol hashes of the members that run other releases. Guarded by {@code this}. */
+    private Set<String> memberHashes = Set.of();
+
+    /** Until the members are known, every joined release may be one. Guarded by {@code this}. */
+    private boolean areMembersKnown;
+
+    /** The risks that the caller of {@link #joinContract} rules out by searching the store. */
+    private volatile List<DataRisk> searchedRisks = List.of();
+
+    /**
+     * The contract that supplies the protocols of those members. It may be newer than {@link #appliedContract}. Guarded
+     * by {@code this}.
+     */
+    private ReleaseContract latestContract = ReleaseContract.EMPTY;
+
+    /** Thrown when this release cannot read data that is in the store. */
+    public static final class UnreadableStoreException extends IllegalStateException {
+        private static final long serialVersionUID = 1L;
+
+        UnreadableStoreException(List<String> losses) {
+            super(messageFor(losses));
+        }
+
+        public static String messageFor(List<String> losses) {
+            return "this release would lose stored data: " + String.join(". ", losses)
+                    + ". If a later release wrote the data, start that release or a newer one";
+        }
+    }
+
+    /** Creates a manager for the entity types that are registered in the actor system. */
+    public ReleaseManager(ActorSystem system, String protocolHash) {
+        this(
+                protocolHash,
+                ProtocolRegistry.of(system)::all,
+                ProtocolRegistry.of(system)::rollout,
+                new DurableContractStore(system),
+                CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS));
+    }
+
+    /** Creates a manager that schedules the retries of failed store operations on {@code retryExecutor}. */
+    ReleaseManager(
+            String protocolHash,
+            Supplier<Collection<TypeProtocol>> protocols,
+            Function<String, RolloutGuard> rollouts,
+            ContractStore store,
+            Executor retryExecutor) {
+        this.protocolHash = protocolHash;
+        this.protocols = protocols;
+        this.rollouts = rollouts;
+        this.store = store;
+        this.retryExecutor = retryExecutor;
+    }
+
+    /**
+     * Reads the contract without changing it.
+     *
+     * @return the contract, which is empty if this node has no persistent types; fails with
+     *     {@link UnreadableStoreException} if an entity type was probably renamed
+     */
+    public CompletionStage<ReleaseContract> readContract() {
+        return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES);
+    }
+
+    /**
+     * Checks that this release can read the stored data, adds it to the contract, and restricts entities to writing
+     * what the contract's release can read. Store failures are retried for about 30 seconds.
+     *
+     * @return the updated contract; fails with {@link UnreadableStoreException} if data would be lost
+     */
+    public CompletionStage<ReleaseContract> joinContract() {
+        return joinContract(List.of());
+    }
+
+    /** Joins the contract despite the given risks, which the caller rules out by searching the store. */
+    public CompletionStage<ReleaseContract> joinContract(List<DataRisk> risks) {
+        searchedRisks = List.copyOf(risks);
+        return updateWithRetries(
+                        stored -> {
+                            requireSearched(stored.findRisks(protocols()));
+                            return stored.withJoinedTypes(protocols()).withJoinedRelease(protocolHash, protocols());
+                        },
+                        () -> true,
+                        MAX_RETRIES)
+                .thenApply(contract -> {
+                    applyContract(contract);
+                    return contract;
+                });
+    }
+
+    private void requireSearched(List<DataRisk> risks) {
+        List<String> losses = risks.stream()
+                .filter(risk -> !searchedRisks.contains(risk))
+                .map(DataRisk::toString)
+                .toList();
+        if (!losses.isEmpty()) {
+            throw new UnreadableStoreException(losses);
+        }
+    }
+
+    /** Returns whether no write that a member's release cannot read is in flight on this node, or can start. */
+    synchronized boolean writesOnlyReadableBy(String memberHash) {
+        return memberHashes.contains(memberHash)
+                && latestContract.joinedReleases().containsKey(memberHash)
+                && protocols().stream()
+                        .allMatch(type ->
+                                rollouts.apply(type.name()).narrowerReaders().isInForce());
+    }
+
+    /**
+     * Sets the members whose releases must be able to read the requests that are stored from now on.
+     *
+     * @param hashes the protocol hashes of the members that run another release
+     * @return false if the protocol of one of them is unknown, in which case {@link #reloadJoinedReleases} may find it
+     */
+    synchronized boolean setMemberHashes(Set<String> hashes) {
+        if (!hashes.equals(memberHashes) || !areMembersKnown) {
+            areMembersKnown = true;
+            memberHashes = Set.copyOf(hashes);
+            updateOtherReleases(latestContract);
+        }
+        return latestContract.joinedReleases().keySet().containsAll(hashes);
+    }
+
+    /** Reads the protocols that other releases added to the contract before they joined. */
+    CompletionStage<Void> reloadJoinedReleases() {
+        return readContract().thenAccept(this::mergeJoinedReleases);
+    }
+
+    /** Merges only the joined releases, because the contract may have been settled while it was being read. */
+    private synchronized void mergeJoinedReleases(ReleaseContract stored) {
+        SortedMap<String, List<String>> joined = new TreeMap<>(latestContract.joinedReleases());
+        joined.putAll(stored.joinedReleases());
+        updateOtherReleases(new ReleaseContract(
+                latestContract.types(), latestContract.steps(), latestContract.absentTypes(), joined));
+    }
+
+    private synchronized void updateOtherReleases(ReleaseContract contract) {
+        latestContract = contract;
+        List<OtherRelease> others = contract.otherReleases(protocols(), memberHashes);
+        Set<String> readers =
+                areMembersKnown ? memberHashes : contract.joinedReleases().keySet();
+        for (TypeProtocol type : protocols()) {
+            RolloutGuard rollout = rollouts.apply(type.name());
+            rollout.setOtherReleases(others);
+            rollout.narrowerReaders().update(type.schema(), contract.joinedSchemas(type.name(), readers::contains));
+        }
+    }
+
+    /** Marks a rollout as in progress for all types, because the other release may now write stored data. */
+    void onOtherReleaseJoined() {
+        for (TypeProtocol type : protocols()) {
+            RolloutGuard rollout = rollouts.apply(type.name());
+            rollout.update(rollout.readerSchema(), true);
+        }
+    }
+
+    /** Logs compatibility warnings and starts the {@link ReleaseActor}. Must be called once, when the node is up. */
+    public void startWatchingMembers(ExtendedActorSystem system, boolean keepRollback) {
+        for (TypeProtocol type : protocols()) {
+            EntitySchema reader = rollouts.apply(type.name()).readerSchema();
+            if (reader != null) {
+                RolloutCheck.findMissingDowncasts(reader, type).forEach(LOG::warn);
+            }
+        }
+        appliedContract.findMissingSteps(protocols()).forEach(LOG::warn);
+        system.systemActorOf(ReleaseActor.props(this, protocolHash, keepRollback), ReleaseActor.NAME);
+    }
+
+    /** Returns whether another release has to be taken into account for any entity type. */
+    boolean isRolloutInProgress() {
+        return differsFromContract()
+                || protocols().stream()
+                        .anyMatch(type -> rollouts.apply(type.name()).isInProgress());
+    }
+
+    /** Returns whether the contract describes another release, with different schemas or different types. */
+    boolean differsFromContract() {
+        return differsFromContract;
+    }
+
+    /**
+     * Makes this release the contract's release.
+     *
+     * @param isSoleRelease whether all members run this release. It is evaluated again after the write. A member of
+     *     another release that appears later than that rereads the contract before it serves requests
+     * @return whether this node may now write data that only its own release can read
+     */
+    public CompletionStage<Boolean> settleContract(BooleanSupplier isSoleRelease) {
+        return updateWithRetries(
+                        stored -> {
+                            requireSearched(stored.findOngoingRisks(protocols(), Set.of()));
+                            return stored.settleTo(protocols());
+                        },
+                        isSoleRelease,
+                        MAX_RETRIES)
+                .thenApply(contract -> {
+                    if (!isSoleRelease.getAsBoolean()) {
+                        return false;
+                    }
+                    applyContract(contract);
+                    return true;
+                });
+    }
+
+    /**
+     * Retries because another node may read or replace the contract concurrently, and because the store may be slow to
+     * start.
+     */
+    private CompletionStage<ReleaseContract> updateWithRetries(
+            UnaryOperator<ReleaseContract> change, BooleanSupplier shouldWrite, int retriesLeft) {
+        return tryUpdate(change, shouldWrite).exceptionallyCompose(failure -> {
+            if (retriesLeft == 0 || failure.getCause() instanceof UnreadableStoreException) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            return CompletableFuture.supplyAsync(() -> retriesLeft - 1, retryExecutor)
+                    .thenCompose(left -> updateWithRetries(change, shouldWrite, left));
+        });
+    }
+
+    private CompletionStage<ReleaseContract> tryUpdate(
+            UnaryOperator<ReleaseContract> change, BooleanSupplier shouldWrite) {
+        if (protocols().stream().noneMatch(type -> type.schema().isPersistent())) {
+            return CompletableFuture.completedFuture(ReleaseContract.EMPTY);
+        }
+        return store.read().thenCompose(stored -> {
+            List<String> losses = stored.contract().findRenamedTypes(protocols());
+            if (!losses.isEmpty()) {
+                throw new UnreadableStoreException(losses);
+            }
+            ReleaseContract next = change.apply(stored.contract());
+            return next.equals(stored.contract()) || !shouldWrite.getAsBoolean()
+                    ? CompletableFuture.completedFuture(stored.contract())
+                    : store.replace(stored, next).thenApply(done -> next);
+        });
+    }
+
+    private void applyContract(ReleaseContract contract) {
+        appliedContract = contract;
+        differsFromContract = !contract.isSettledFor(protocols());
+        updateOtherReleases(contract);
+        for (TypeProtocol type : protocols()) {
+            EntitySchema reader = contract.readerSchema(type.name())
+                    .filter(schema -> !schema.lines().equals(type.schema().lines()))
+                    .orElse(null);
+            ReleaseContract.TypeContract typeContract = contract.types().get(type.name());
+            rollouts.apply(type.name()).update(reader, typeContract != null && typeContract.hasOtherRelease());
+        }
+    }
+
+    private Collection<TypeProtocol> protocols() {
+        return protocols.get();
+    }
+}

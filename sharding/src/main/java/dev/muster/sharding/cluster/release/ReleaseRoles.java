@@ -1,0 +1,58 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.membership.swim.MembershipView;
+import java.util.Collection;
+
+/**
+ * The cluster role with which a member advertises its protocol hash. Members on the first version of Muster have no
+ * such role, and are treated as having the same hash.
+ */
+public final class ReleaseRoles {
+    /**
+     * The prefix of the role for each entity type that a member hosts. The prefix alone is the role of a member that
+     * hosts none.
+     */
+    public static final String HOSTS_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "hosts:";
+
+    private static final String PROTOCOL_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "protocol:";
+
+    private ReleaseRoles() {}
+
+    public static String protocolRole(String protocolHash) {
+        return PROTOCOL_PREFIX + protocolHash;
+    }
+
+    /**
+     * Returns the protocol hash that a member with these roles advertises, or an empty string if it advertises none.
+     */
+    public static String protocolHash(Collection<String> roles) {
+        return roles.stream()
+                .filter(role -> role.startsWith(PROTOCOL_PREFIX))
+                .map(role -> role.substring(PROTOCOL_PREFIX.length()))
+                .findFirst()
+                .orElse("");
+    }
+
+    /**
+     * Returns whether a member with these roles runs the first version of Muster, which advertises no protocol hash.
+     * Every member has a data center role, so no roles at all mean that the member has just joined and this node has
+     * not seen it yet.
+     */
+    public static boolean predatesProtocolRole(Collection<String> roles) {
+        return !roles.isEmpty() && protocolHash(roles).isEmpty();
+    }
+
+    /**
+     * Returns whether a member with these roles has a different protocol hash. A member that hosts no entities reads no
+     * stored data, and so never counts as another release.
+     */
+    public static boolean isOtherRelease(Collection<String> roles, String protocolHash) {
+        String memberHash = protocolHash(roles);
+        return !memberHash.isEmpty() && !memberHash.equals(protocolHash) && !hostsNothing(roles);
+    }
+
+    /** Returns whether a member with these roles advertises that it hosts no entity type. */
+    public static boolean hostsNothing(Collection<String> roles) {
+        return roles.contains(HOSTS_PREFIX);
+    }
+}

@@ -1,0 +1,93 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.Incompatibility;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Checks whether a cluster can be moved from one release to another, one node at a time. */
+public final class RolloutCheck {
+    private RolloutCheck() {}
+
+    /**
+     * Returns one message for each reason why the release with these protocols cannot be rolled out over the previous
+     * one.
+     *
+     * @param previousLines the protocol lines of the previous release
+     */
+    public static List<String> findRolloutProblems(
+            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
+        Set<String> problems = new LinkedHashSet<>(toContract(previousSchemas).findDataLosses(protocols));
+        for (TypeProtocol protocol : protocols) {
+            EntitySchema previous = previousSchemas.get(protocol.name());
+            if (previous != null) {
+                SchemaComparison previousToCurrent =
+                        new SchemaComparison(previous, protocol.schema(), protocol.explicitNames()::contains);
+                SchemaComparison currentToPrevious = new SchemaComparison(protocol.schema(), previous, name -> true);
+                List<Incompatibility> incompatibilities = new ArrayList<>(previousToCurrent.compareRequests());
+                incompatibilities.addAll(previousToCurrent.compareReplies());
+                currentToPrevious.compareReplies().stream()
+                        .filter(incompatibility ->
+                                incompatibility.severity() != Incompatibility.Severity.NUMERIC_NARROWING)
+                        .forEach(incompatibilities::add);
+                currentToPrevious.compareRequests().stream()
+                        .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
+                        .forEach(incompatibilities::add);
+                incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
+                problems.addAll(findMissingDowncasts(previous, protocol));
+            }
+        }
+        return List.copyOf(problems);
+    }
+
+    /**
+     * Returns one message for each new event or state version that the previous release cannot read and that has no
+     * downcast. Requests that would store it must wait until the rollout is over, even if the previous release has
+     * them.
+     */
+    static List<String> findMissingDowncasts(EntitySchema previous, TypeProtocol protocol) {
+        return protocol.findVersionsWithoutDowncast(previous).stream()
+                .map(name -> protocol.name() + ": members of the previous release cannot read the new version of "
+                        + name + ", so requests that store it fail until the rollout is over; declare downcast(...) "
+                        + "or downcastState(...) to store it in the old version until then")
+                .toList();
+    }
+
+    /**
+     * Returns one message for each kind of data that this release stores after the rollout and that the previous
+     * release could not read.
+     */
+    public static List<String> findRollbackProblems(
+            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
+        Set<String> problems = new LinkedHashSet<>();
+        for (TypeProtocol protocol : protocols) {
+            EntitySchema previous = previousSchemas.get(protocol.name());
+            if (previous != null) {
+                new SchemaComparison(protocol.schema(), previous, name -> true)
+                        .compareStoredData()
+                        .forEach(incompatibility ->
+                                problems.add(protocol.name() + ": " + incompatibility.description()));
+            }
+        }
+        return List.copyOf(problems);
+    }
+
+    private static ReleaseContract toContract(SortedMap<String, EntitySchema> types) {
+        SortedMap<String, ReleaseContract.TypeContract> typeContracts = new TreeMap<>();
+        types.forEach((name, schema) -> {
+            if (schema.isPersistent()) {
+                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines()));
+            }
+        });
+        return new ReleaseContract(typeContracts);
+    }
+}

@@ -1,0 +1,56 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.placement.LoadReport;
+import dev.muster.sharding.foundation.codec.Envelope;
+import java.util.List;
+import org.apache.pekko.actor.DeadLetterSuppression;
+
+/** The messages that nodes exchange to locate shards, hand them off and report their load. */
+public sealed interface ControlMessage extends Envelope {
+    /** Returns the name of the entity type. */
+    String type();
+
+    /** Requests the owner of a shard. It is routed through Pekko's shard region to the shard's owner actor. */
+    record LocateShard(String type, int shard, long attempt, NodeId from) implements ControlMessage {}
+
+    /** The owner's reply to {@link LocateShard}. */
+    record ShardLocated(String type, int shard, long attempt, NodeId owner, long epoch) implements ControlMessage {}
+
+    /** Sent by the owner to make a sender hold further messages for the shard and flush its streams. */
+    record DrainShard(String type, int shard, NodeId owner, long epoch, long round) implements ControlMessage {}
+
+    /** Sent by the owner to its senders after the shard has stopped. */
+    record ShardReleased(String type, int shard, NodeId owner, long epoch) implements ControlMessage {}
+
+    /** Sent by the coordinator to request a host's load, but only to members that advertise support for it. */
+    record QueryLoad(String type) implements ControlMessage, DeadLetterSuppression {}
+
+    /** The host's reply to {@link QueryLoad}. */
+    record LoadReported(String type, LoadReport report) implements ControlMessage, DeadLetterSuppression {}
+
+    /** Sent by the coordinator to make an owner quiesce shards for a hand-off. */
+    record PrepareHandOff(String type, List<Integer> shards, long round) implements ControlMessage {
+        public PrepareHandOff {
+            shards = List.copyOf(shards);
+        }
+    }
+
+    /** Sent by the owner to report the shards that are quiesced and can be handed off. */
+    record HandOffPrepared(String type, List<Integer> shards, long round) implements ControlMessage {
+        public HandOffPrepared {
+            shards = List.copyOf(shards);
+        }
+    }
+
+    /**
+     * Sent by the owner to withdraw shards from this round, whether or not they were quiesced. Either it serves them
+     * again, or they are being stopped for another reason.
+     */
+    record HandOffWithdrawn(String type, List<Integer> shards, long round)
+            implements ControlMessage, DeadLetterSuppression {
+        public HandOffWithdrawn {
+            shards = List.copyOf(shards);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.observation.EntityTypeObserver;
+import dev.muster.sharding.foundation.request.AskRegistry;
+import dev.muster.sharding.foundation.request.AskTarget;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.subscription.Subscriptions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's access to the entities of one type, wherever they run. Entity references and outboxes send through it. An
+ * {@link EntityRegion} implements it with the cluster, and the test kits with a simulated network. Thread safe.
+ */
+public interface EntityGateway extends AskTarget {
+    /** Sends requests to the entities of one shard. */
+    interface Route {
+        /**
+         * Sends a request, and returns the entity's activation if it is on this node.
+         *
+         * @param cachedActivation the result of the previous call for the same entity, which saves a lookup
+         */
+        @Nullable
+        Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation);
+    }
+
+    /** The gateways of one node. */
+    interface Directory {
+        /** Returns the gateway to an entity type, or null if this node does not have that type. */
+        @Nullable
+        EntityGateway gateway(String typeName);
+
+        boolean isHostedByAnyMember(String typeName);
+
+        /** Returns whether the type has been removed for good, so that messages to it are rejected. */
+        boolean isRetired(String typeName);
+    }
+
+    Route routeTo(String entityId);
+
+    EntityTypeContext typeContext();
+
+    EntityTypeObserver observer();
+
+    AskRegistry asks();
+
+    ShardingStats counters();
+
+    TellRetrier tellRetrier();
+
+    Subscriptions subscriptions();
+
+    /** Returns whether the node's lease is valid at this moment. */
+    boolean hasLease();
+
+    @Override
+    default TypeProtocol protocol() {
+        return typeContext().protocol();
+    }
+
+    @Override
+    default void resend(RequestDelivery delivery) {
+        routeTo(delivery.entityId()).send(delivery, null);
+    }
+}

@@ -1,0 +1,158 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The coordinator's side of the hand-off protocol for one entity type. It asks the owners to quiesce shards, and
+ * returns the shards that quiesce within {@link #ROUND_TIMEOUT}. Only one round runs at a time. Thread safe.
+ */
+final class HandOffCoordinator {
+    /** Longer than the time after which an owner abandons a hand-off. */
+    static final Duration ROUND_TIMEOUT = ShardingNode.HAND_OFF_PREPARE_TIMEOUT.plusSeconds(1);
+
+    private final String typeName;
+    private final Executor executor;
+    private final BiConsumer<String, PrepareHandOff> sendToOwner;
+    private long round;
+    private @Nullable Round currentRound;
+
+    /** One round of preparation, with the shards that are still pending and those already quiesced. */
+    private static final class Round {
+        private final long number;
+        private final long startNanos = System.nanoTime();
+        private final Map<String, SortedSet<ShardId>> byOwner;
+        private final Set<ShardId> pending = new TreeSet<>();
+        private final Set<ShardId> quiesced = new TreeSet<>();
+        private final CompletableFuture<Collection<ShardId>> done = new CompletableFuture<>();
+
+        Round(long number, Map<String, SortedSet<ShardId>> byOwner) {
+            this.number = number;
+            this.byOwner = byOwner;
+            byOwner.values().forEach(pending::addAll);
+        }
+
+        /**
+         * Returns the quiesced shards, or none if this node stalled for so long that the owners may have resumed
+         * serving them.
+         */
+        Collection<ShardId> shardsToMove() {
+            boolean isLate = System.nanoTime() - startNanos > ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos();
+            return isLate ? List.of() : quiesced;
+        }
+    }
+
+    /**
+     * Creates the hand-off coordinator of an entity type.
+     *
+     * @param executor runs the round timeouts
+     * @param sendToOwner sends a request to the owner at an address, if that node is a member
+     */
+    HandOffCoordinator(String typeName, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
+        this.typeName = typeName;
+        this.executor = executor;
+        this.sendToOwner = sendToOwner;
+    }
+
+    /**
+     * Prepares the hand-off of shards.
+     *
+     * @param byOwner the shards to move, grouped by the address of their current owner
+     * @return the shards that quiesced in time; the others stay where they are. Empty if another round is in progress
+     */
+    synchronized CompletionStage<Collection<ShardId>> prepare(Map<String, SortedSet<ShardId>> byOwner) {
+        if (currentRound != null) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        Round started = new Round(++round, Map.copyOf(byOwner));
+        currentRound = started;
+        byOwner.forEach((address, shards) -> sendToOwner.accept(
+                address,
+                new PrepareHandOff(
+                        typeName, shards.stream().map(ShardId::number).toList(), started.number)));
+        CompletableFuture.delayedExecutor(ROUND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, executor)
+                .execute(() -> finishRound(started));
+        return started.done;
+    }
+
+    void onPrepared(HandOffPrepared message) {
+        updateRound(message.round(), round -> {
+            for (int number : message.shards()) {
+                ShardId shard = new ShardId(number);
+                if (round.pending.remove(shard)) {
+                    round.quiesced.add(shard);
+                }
+            }
+        });
+    }
+
+    /**
+     * Excludes the shards that an owner has withdrawn. Their current owner, whichever node that is, has not quiesced
+     * them.
+     */
+    void onWithdrawn(HandOffWithdrawn message) {
+        List<ShardId> shards = message.shards().stream().map(ShardId::new).toList();
+        updateRound(message.round(), round -> excludeShards(round, shards));
+    }
+
+    /** Excludes the shards of a removed member, because they will be reallocated anyway. */
+    void onMemberRemoved(NodeId node) {
+        updateRound(round -> excludeShards(round, round.byOwner.getOrDefault(node.address(), new TreeSet<>())));
+    }
+
+    private static void excludeShards(Round round, Collection<ShardId> shards) {
+        round.pending.removeAll(shards);
+        round.quiesced.removeAll(shards);
+    }
+
+    /** Applies the update only if it refers to the current round. */
+    private void updateRound(long number, Consumer<Round> update) {
+        updateRound(round -> {
+            if (round.number == number) {
+                update.accept(round);
+            }
+        });
+    }
+
+    private void updateRound(Consumer<Round> update) {
+        Round complete;
+        synchronized (this) {
+            Round round = currentRound;
+            if (round == null) {
+                return;
+            }
+            update.accept(round);
+            complete = round.pending.isEmpty() ? round : null;
+        }
+        if (complete != null) {
+            finishRound(complete);
+        }
+    }
+
+    private void finishRound(Round round) {
+        synchronized (this) {
+            if (currentRound != round) {
+                return;
+            }
+            currentRound = null;
+        }
+        round.done.complete(round.shardsToMove());
+    }
+}

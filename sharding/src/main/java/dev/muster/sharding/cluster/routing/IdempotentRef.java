@@ -1,0 +1,63 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.RetryingAsk;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
+record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key)
+        implements OnceRef<E> {
+    /** Long enough for the cluster to fail over from a crashed node. */
+    private static final Duration MIN_DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    IdempotentRef {
+        gateway.protocol().requireIdempotencySupport();
+        gateway.typeContext().requireJournalFence();
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request) {
+        return ask(request, defaultTimeout());
+    }
+
+    Duration defaultTimeout() {
+        Duration askTimeout = gateway.typeContext().settings().askTimeout();
+        return askTimeout.compareTo(MIN_DEFAULT_TIMEOUT) > 0 ? askTimeout : MIN_DEFAULT_TIMEOUT;
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
+        return ask(request, timeout, gateway.observer().startAsk(entity.id(), request.getClass()));
+    }
+
+    <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout, @Nullable ObservedActivity activity) {
+        String trace = ObservedActivity.traceContextOf(activity);
+        ShardedRef<E> target;
+        IdempotencyKey sentKey;
+        try {
+            target = entity.withFixedBody(request);
+            sentKey = key.forRequest(gateway.protocol(), request);
+        } catch (UnserializableMessage unserializable) {
+            return ShardedRef.failBeforeSending(unserializable, activity);
+        }
+        return new RetryingAsk<R>(
+                        gateway.asks(),
+                        timeout,
+                        remaining -> target.askAttempt(request, remaining, sentKey, trace),
+                        activity)
+                .start();
+    }
+
+    @Override
+    public <R> R await(Request<E, R> request) {
+        entity.checkNoSelfDeadlock();
+        return OnceRef.super.await(request);
+    }
+}

@@ -1,0 +1,71 @@
+package dev.muster.sharding.cluster.routing;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
+import dev.muster.sharding.cluster.placement.CoordinatorSingleton;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
+import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+
+/**
+ * Starts Pekko Cluster Sharding for one entity type on this node: the region, which starts shards, and the coordinator
+ * singleton, which runs on the oldest member.
+ */
+final class PekkoSharding {
+    private static final Duration MIN_JOURNAL_TIMEOUT = Duration.ofSeconds(5);
+    private static final List<String> STATE_TIMEOUT_KEYS =
+            List.of("updating-state-timeout", "waiting-for-state-timeout");
+
+    private PekkoSharding() {}
+
+    /**
+     * Starts the coordinator singleton and the region, and returns the region.
+     *
+     * @param ownerProps creates the owner actor of each shard that is allocated to this node
+     */
+    static ActorRef start(
+            ShardingNode node, String typeName, Remember remember, Props ownerProps, ShardingSettings settings) {
+        ActorSystem system = node.system();
+        Config baseConfig = system.settings().config().getConfig("pekko.cluster.sharding");
+        ClusterShardingSettings pekkoSettings = ClusterShardingSettings.create(shardingConfig(baseConfig, remember));
+        ConsistentHashAllocation allocation = new ConsistentHashAllocation(
+                system, settings, typeName, node.balancing(), node.createHandOffCoordinator(typeName)::prepare);
+        Supplier<ActorRef> region = () -> ClusterSharding.get(system)
+                .start(
+                        typeName,
+                        ownerProps,
+                        pekkoSettings,
+                        new ShardMessageExtractor(settings.shards()),
+                        allocation,
+                        ShardOwnerActor.Signal.STOP);
+        return CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
+    }
+
+    /**
+     * With remembered entities, Pekko also applies its coordinator's state timeouts to the journal and stops a shard
+     * when one expires, so they are raised to a minimum.
+     */
+    static Config shardingConfig(Config baseConfig, Remember remember) {
+        boolean remembers = remember == Remember.ENTITIES;
+        Map<String, Object> overrides = new TreeMap<>(Map.of(
+                "passivation.strategy", "none",
+                "remember-entities-store", "eventsourced",
+                "remember-entities", remembers));
+        if (remembers) {
+            STATE_TIMEOUT_KEYS.forEach(key ->
+                    overrides.put(key, Collections.max(List.of(baseConfig.getDuration(key), MIN_JOURNAL_TIMEOUT))));
+        }
+        return ConfigFactory.parseMap(overrides).withFallback(baseConfig);
+    }
+}

@@ -1,0 +1,133 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.cluster.routing.ControlMessage.LoadReported;
+import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.transport.StreamTransport;
+import java.time.Duration;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.ClusterEvent.MemberDowned;
+import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
+import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
+
+/**
+ * Dispatches shard control messages and membership events to the routers and hand-off coordinators of this node. Each
+ * node has one, at a well-known actor path. The protocol decisions are made by {@link ShardRoute} and
+ * {@link OwnershipEpoch}.
+ */
+final class ShardControlActor extends AbstractActorWithTimers {
+    static final String NAME = "muster-sharding";
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+    private static final Duration LOCATE_RETRY_INTERVAL = Duration.ofMillis(50);
+
+    private final ShardingNode node;
+
+    /**
+     * Signals that all senders that used a route before it closed have left the gate. The thread that detects this may
+     * hold a lock, so it only sends this message.
+     */
+    record GracePeriodElapsed(ShardRouter router, long gracePeriodId) implements NoSerializationVerificationNeeded {}
+
+    private enum Timer implements NoSerializationVerificationNeeded {
+        TICK,
+        ASK_AGAIN
+    }
+
+    private ShardControlActor(ShardingNode node) {
+        this.node = node;
+    }
+
+    static ActorRef start(ExtendedActorSystem system, ShardingNode node) {
+        Props props = Props.create(ShardControlActor.class, () -> new ShardControlActor(node))
+                .withDispatcher(StreamTransport.DISPATCHER);
+        return system.systemActorOf(props, NAME);
+    }
+
+    @Override
+    public void preStart() {
+        Cluster.get(getContext().getSystem())
+                .subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberDowned.class, MemberRemoved.class);
+        getTimers().startTimerWithFixedDelay(Timer.TICK, Timer.TICK, TICK_INTERVAL);
+        getTimers().startTimerWithFixedDelay(Timer.ASK_AGAIN, Timer.ASK_AGAIN, LOCATE_RETRY_INTERVAL);
+    }
+
+    @Override
+    public void postStop() {
+        Cluster.get(getContext().getSystem()).unsubscribe(getSelf());
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(
+                        ShardLocated.class,
+                        located -> node.router(located.type(), located.shard())
+                                .ifPresent(router -> router.onShardLocated(located)))
+                .match(
+                        DrainShard.class,
+                        drain -> node.router(drain.type(), drain.shard())
+                                .ifPresent(router -> router.onDrainRequest(drain)))
+                .match(
+                        ShardReleased.class,
+                        released -> node.router(released.type(), released.shard())
+                                .ifPresent(router -> router.onShardReleased(released)))
+                .match(LocateShard.class, node::forwardLocateRequest)
+                .match(QueryLoad.class, this::reportLoad)
+                .match(LoadReported.class, this::onLoadReported)
+                .match(PrepareHandOff.class, this::onPrepareHandOff)
+                .match(
+                        HandOffPrepared.class,
+                        message -> node.handOffCoordinator(message.type())
+                                .ifPresent(handOffs -> handOffs.onPrepared(message)))
+                .match(
+                        HandOffWithdrawn.class,
+                        message -> node.handOffCoordinator(message.type())
+                                .ifPresent(handOffs -> handOffs.onWithdrawn(message)))
+                .match(
+                        GracePeriodElapsed.class,
+                        elapsed -> elapsed.router().onGracePeriodElapsed(elapsed.gracePeriodId()))
+                .matchEquals(Timer.TICK, tick -> node.tick(System.nanoTime()))
+                .matchEquals(Timer.ASK_AGAIN, timer -> node.retryLocateRequests(System.nanoTime()))
+                .match(MemberDowned.class, this::onMemberRemoved)
+                .match(MemberRemoved.class, this::onMemberRemoved)
+                .build();
+    }
+
+    private void reportLoad(QueryLoad query) {
+        EntityRegion region = node.gateway(query.type());
+        if (region != null && region.isHosting()) {
+            getSender().tell(new LoadReported(query.type(), region.takeLoadReport(System.nanoTime())), getSelf());
+        }
+    }
+
+    private void onLoadReported(LoadReported message) {
+        node.memberOf(getSender())
+                .ifPresent(host -> node.balancing().onReport(message.type(), host.address(), message.report()));
+    }
+
+    /** Ignores requests from nodes that are no longer members. */
+    private void onPrepareHandOff(PrepareHandOff request) {
+        node.memberOf(getSender()).ifPresent(coordinator -> {
+            ShardOwnerActor.Prepare prepare = new ShardOwnerActor.Prepare(coordinator, request.round(), getSender());
+            request.shards()
+                    .forEach(shard ->
+                            node.router(request.type(), shard).ifPresent(router -> router.prepareHandOff(prepare)));
+        });
+    }
+
+    private void onMemberRemoved(MemberEvent event) {
+        node.onMemberRemoved(ShardingNode.idOf(event.member().uniqueAddress()));
+    }
+}

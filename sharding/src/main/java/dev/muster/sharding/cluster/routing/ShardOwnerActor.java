@@ -1,0 +1,246 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
+import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
+import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.core.entity.ShardHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.SupervisorStrategy;
+import org.slf4j.Logger;
+
+/**
+ * The only actor of a shard that Pekko Cluster Sharding manages. Because it runs wherever the shard is allocated, it
+ * answers locate requests, performs the hand-off actions that the shard's {@link OwnershipEpoch} returns, and keeps the
+ * shard from stopping while entities are still active. It makes no protocol decisions itself.
+ */
+final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
+    private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
+    private static final Duration TICK = Duration.ofMillis(5);
+    private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
+            ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
+
+    private final ShardRouter router;
+    private final ShardingNode node;
+    private final String typeName;
+    private final OwnershipEpoch ownership;
+    private final ShardHost host;
+    /**
+     * The requests to notify when the shard quiesces or the hand-off is withdrawn. They come from the coordinator, or
+     * from this node when it leaves.
+     */
+    private final List<Prepare> prepareRequests = new ArrayList<>();
+
+    private final ShardStorageActors storageActors;
+
+    /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
+    record Start(int shard) implements NoSerializationVerificationNeeded {}
+
+    /** Quiesces the shard for a hand-off and reports the result to {@code replyTo}. */
+    record Prepare(NodeId requester, long round, ActorRef replyTo) implements NoSerializationVerificationNeeded {}
+
+    /** Like {@link Prepare}, but the hand-off is never abandoned, because the shard stops in any case. */
+    record PrepareToLeave(ActorRef replyTo) implements NoSerializationVerificationNeeded {}
+
+    /** Reports that a node's flush marker has arrived on one stream. */
+    record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
+
+    record MemberRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
+
+    /** Reports that no sender can reach the shard's entities anymore, so they can be stopped. */
+    enum SendersDrained implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
+    private enum LeaseGranted implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
+    enum Signal implements NoSerializationVerificationNeeded {
+        /** Sent by Pekko's shard actor when the shard must stop on this node. */
+        STOP,
+        /** The wait for the senders' flush markers has timed out, so the shard stops without them. */
+        LATE,
+        TICK
+    }
+
+    private ShardOwnerActor(EntityRegion region) {
+        this.router = region.router(ShardId.parse(getSelf().path().name()));
+        this.node = region.node();
+        this.typeName = region.typeContext().typeName();
+        this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
+        this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
+        this.storageActors = new ShardStorageActors(
+                getContext(), getTimers(), region.protocol(), router.shard().number(), host);
+        host.publishOverdueWork();
+    }
+
+    /**
+     * The actor must be started with the shard number as its name. It may block on its entities when it stops, so it
+     * uses a separate dispatcher.
+     */
+    static Props props(EntityRegion region) {
+        return Props.create(ShardOwnerActor.class, () -> new ShardOwnerActor(region))
+                .withDispatcher("muster.sharding.anchor-dispatcher");
+    }
+
+    @Override
+    public void preStart() {
+        storageActors.start();
+        router.attachHost(host);
+        // The host is now visible to other threads, so either a leaving node finds it when quiescing all shards, or
+        // this check sees the flag.
+        if (node.gracefulLeave().isQuiescing()) {
+            ownership.markLeaving();
+        }
+        ActorRef self = getSelf();
+        node.lease().granted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
+    }
+
+    @Override
+    public void postStop() {
+        router.detachHost(host);
+        router.onShardStopped();
+        host.stopAndAwait();
+        applyOutputs(ownership.onStopped());
+    }
+
+    /** A failed child is not restarted; {@link ShardStorageActors} replaces it. */
+    @Override
+    public SupervisorStrategy supervisorStrategy() {
+        return SupervisorStrategy.stoppingStrategy();
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(
+                        LocateShard.class,
+                        locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
+                .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
+                .match(Prepare.class, this::prepareHandOff)
+                .match(PrepareToLeave.class, this::prepareToLeave)
+                .match(
+                        StreamFlushed.class,
+                        streamFlushed -> applyOutputs(ownership.onFlushed(
+                                streamFlushed.from(),
+                                streamFlushed.stream(),
+                                streamFlushed.round(),
+                                System.nanoTime())))
+                .match(
+                        MemberRemoved.class,
+                        removed -> applyOutputs(ownership.onMemberRemoved(removed.node(), System.nanoTime())))
+                .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
+                .match(Start.class, start -> {})
+                .matchEquals(Signal.STOP, stop -> quiesceThenStop())
+                .match(HandOffPrepared.class, prepared -> beginStop())
+                .matchEquals(Signal.LATE, late -> beginStop())
+                .match(SendersDrained.class, drained -> host.passivateAll())
+                .match(
+                        ShardHost.AllPassivated.class,
+                        allPassivated -> getContext().stop(getSelf()))
+                .matchAny(message -> {
+                    if (!storageActors.tryHandle(message)) {
+                        unhandled(message);
+                    }
+                })
+                .build();
+    }
+
+    /**
+     * Handles Pekko's stop message. The shard is already quiesced during a rebalance, but not when this node is
+     * leaving.
+     */
+    private void quiesceThenStop() {
+        withdrawHandOff();
+        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
+        prepareToLeave(new PrepareToLeave(getSelf()));
+    }
+
+    private void beginStop() {
+        getTimers().cancel(Signal.LATE);
+        prepareRequests.removeIf(pending -> pending.replyTo().equals(getSelf()));
+        withdrawHandOff();
+        ownership.markStopping();
+        router.detachHost(host);
+    }
+
+    private void prepareToLeave(PrepareToLeave request) {
+        ownership.markLeaving();
+        prepareHandOff(new Prepare(node.self(), 0, request.replyTo()));
+        getTimers().cancel(Signal.TICK); // The hand-off can no longer time out.
+    }
+
+    private void prepareHandOff(Prepare prepare) {
+        prepareRequests.removeIf(pending -> pending.replyTo().equals(prepare.replyTo()));
+        prepareRequests.add(prepare);
+        router.setHandOffInProgress(true);
+        getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, TICK);
+        applyOutputs(ownership.prepareHandOff(prepare.requester(), node.members(), System.nanoTime()));
+    }
+
+    @Override
+    public void onLocated(OwnershipOutput.Located output) {
+        ShardLocated reply =
+                new ShardLocated(typeName, router.shard().number(), output.attempt(), node.self(), output.epoch());
+        node.controlActorOf(output.to()).tell(reply, getSelf());
+    }
+
+    @Override
+    public void onDrain(OwnershipOutput.Drain output) {
+        DrainShard request =
+                new DrainShard(typeName, router.shard().number(), node.self(), output.epoch(), output.round());
+        node.controlActorOf(output.to()).tell(request, getSelf());
+    }
+
+    @Override
+    public void onQuiesced(OwnershipOutput.Quiesced output) {
+        List<Integer> shards = List.of(router.shard().number());
+        prepareRequests.forEach(
+                pending -> pending.replyTo().tell(new HandOffPrepared(typeName, shards, pending.round()), getSelf()));
+    }
+
+    private void withdrawHandOff() {
+        getTimers().cancel(Signal.TICK);
+        List<Integer> shards = List.of(router.shard().number());
+        prepareRequests.forEach(
+                pending -> pending.replyTo().tell(new HandOffWithdrawn(typeName, shards, pending.round()), getSelf()));
+        prepareRequests.clear();
+    }
+
+    @Override
+    public void onReopen(OwnershipOutput.Reopen output) {
+        withdrawHandOff();
+        router.setHandOffInProgress(false);
+        LOG.info(
+                "[{}] abandoned the hand-off of shard [{}] and keeps serving it; nodes that had not "
+                        + "flushed their messages: {}",
+                typeName,
+                router.shard(),
+                output.unflushedSenders());
+    }
+
+    @Override
+    public void onReleased(OwnershipOutput.Released output) {
+        ShardReleased message = new ShardReleased(typeName, router.shard().number(), node.self(), output.epoch());
+        node.controlActorOf(output.to()).tell(message, getSelf());
+    }
+
+    private void applyOutputs(List<OwnershipOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+        router.setUnflushedSenders(ownership.unflushedSenders());
+    }
+}

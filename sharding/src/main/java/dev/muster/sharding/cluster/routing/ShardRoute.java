@@ -1,0 +1,215 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.wire.Pure;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sender's state machine for one shard. It decides whether messages are held on this node or sent to the owner.
+ *
+ * <pre>
+ *        message held            located          drain request           grace period over
+ * IDLE --------------&gt; LOCATING --------&gt; OPEN ---------------&gt; DRAINING ------------------&gt; FLUSHED
+ *  ^       Locate       |   ^     Open      |        Close          |           Flush           |
+ *  |                    +---+               | removed, released:    | removed,                  | removed, released,
+ *  |              retry: Locate             v Close                 v released                  v timeout
+ *  +------------------------------- IDLE, or LOCATING if messages are held (Locate) &lt;-----------+
+ * </pre>
+ *
+ * <p>Inputs are above the arrows and {@link RouteOutput}s below them. There are three waits:
+ *
+ * <ul>
+ *   <li><b>LOCATING</b>: a message sent to a guessed owner could be rejected there, or overtake a message that is still
+ *       held.
+ *   <li><b>DRAINING</b>: a sender that saw the route open may not have enqueued its message yet. The message must enter
+ *       the stream before the flush marker, or it would arrive after the entity has stopped.
+ *   <li><b>FLUSHED</b>: the owner ignores locate requests until it has stopped the shard or abandoned the hand-off.
+ *       {@code ShardReleased} ends the wait immediately; the timeout covers an abandoned hand-off.
+ * </ul>
+ *
+ * <p>Pekko's local region forwards locate requests to a former owner until it is notified of the change, and that
+ * moment is not observable. Locate requests are therefore retried with exponential backoff.
+ *
+ * <p>A retry keeps its attempt number. Otherwise no reply would ever match once the round trip exceeded the backoff. A
+ * new lookup gets a new number, so a stale reply cannot open the route. Only a drain waits for senders: if the owner
+ * was removed or stopped without preparation, messages in flight are lost either way.
+ *
+ * <p>Not thread safe; a {@link ShardRouter} guards it and the queue of held messages with one lock.
+ */
+@Pure
+public final class ShardRoute {
+    /**
+     * The number of removed nodes to remember. It exceeds the number that can be removed while one locate reply is in
+     * flight.
+     */
+    private static final int MAX_REMOVED_NODES = 64;
+
+    /** The first backoff of a locate request is the maximum backoff divided by this number. */
+    private static final int INITIAL_BACKOFF_DIVISOR = 16;
+
+    private enum State {
+        IDLE,
+        LOCATING,
+        OPEN,
+        DRAINING,
+        FLUSHED
+    }
+
+    private final long retryNanos;
+    private final ArrayDeque<NodeId> removedNodes = new ArrayDeque<>();
+    private State state = State.IDLE;
+    private boolean hasHeldMessages;
+    private long attempt;
+    private long gracePeriodId;
+    private long waitStartNanos;
+    private long backoffNanos;
+    private @Nullable NodeId owner;
+    private long epoch;
+    private long round;
+
+    /**
+     * Creates an idle route, which holds messages.
+     *
+     * @param retryNanos the maximum backoff between locate requests, and the time that a flushed route waits for the
+     *     shard's release
+     */
+    public ShardRoute(long retryNanos) {
+        if (retryNanos <= 0) {
+            throw new IllegalArgumentException("retryNanos must be positive, was " + retryNanos);
+        }
+        this.retryNanos = retryNanos;
+    }
+
+    public List<RouteOutput> onMessageHeld(long nowNanos) {
+        if (state == State.OPEN) {
+            throw new IllegalStateException("A message was held although the route to " + owner + " is open");
+        }
+        hasHeldMessages = true;
+        return state == State.IDLE ? startLocating(nowNanos) : List.of();
+    }
+
+    /** Called when all held messages have expired or failed before the route opened. */
+    public List<RouteOutput> onHeldQueueEmptied() {
+        hasHeldMessages = false;
+        return List.of();
+    }
+
+    /** Opens the route, unless the reply is stale or comes from a removed node. */
+    public List<RouteOutput> onShardLocated(long answeredAttempt, NodeId newOwner, long newEpoch) {
+        if (state != State.LOCATING || answeredAttempt != attempt || removedNodes.contains(newOwner)) {
+            return List.of();
+        }
+        state = State.OPEN;
+        hasHeldMessages = false;
+        owner = newOwner;
+        epoch = newEpoch;
+        return List.of(new RouteOutput.Open(newOwner, newEpoch));
+    }
+
+    /** Handles the owner's request to stop sending and flush, in preparation for a hand-off. */
+    public List<RouteOutput> onDrainRequest(NodeId from, long drainedEpoch, long newRound) {
+        if (!isCurrentOwner(from, drainedEpoch) || state == State.FLUSHED) {
+            return List.of(new RouteOutput.Flush(from, drainedEpoch, newRound));
+        }
+        round = newRound;
+        if (state == State.DRAINING) {
+            return List.of();
+        }
+        state = State.DRAINING;
+        return closeRoute();
+    }
+
+    /**
+     * Flushes the streams once all senders that saw the route open have left the gate. Earlier grace periods are
+     * ignored.
+     */
+    public List<RouteOutput> onGracePeriodElapsed(long elapsedPeriodId, long nowNanos) {
+        if (state != State.DRAINING || elapsedPeriodId != gracePeriodId) {
+            return List.of();
+        }
+        state = State.FLUSHED;
+        waitStartNanos = nowNanos;
+        return List.of(new RouteOutput.Flush(requireOwner(), epoch, round));
+    }
+
+    /** Called when the owner has stopped the shard, with or without a prepared hand-off. */
+    public List<RouteOutput> onShardReleased(NodeId from, long releasedEpoch, long nowNanos) {
+        return isCurrentOwner(from, releasedEpoch)
+                ? forgetOwner(nowNanos)
+                : retryLocate(nowNanos, initialBackoffNanos());
+    }
+
+    /** Called when a member is removed. It will not reply, release the shard or deliver what was sent to it. */
+    public List<RouteOutput> onMemberRemoved(NodeId node, long nowNanos) {
+        removedNodes.addLast(node);
+        if (removedNodes.size() > MAX_REMOVED_NODES) {
+            removedNodes.removeFirst();
+        }
+        return node.equals(owner) ? forgetOwner(nowNanos) : retryLocate(nowNanos, initialBackoffNanos());
+    }
+
+    public List<RouteOutput> tick(long nowNanos) {
+        long waitNanos = state == State.FLUSHED ? retryNanos : backoffNanos;
+        if (nowNanos - waitStartNanos < waitNanos) {
+            return List.of();
+        }
+        return state == State.FLUSHED
+                ? forgetOwner(nowNanos)
+                : retryLocate(nowNanos, Math.min(2 * backoffNanos, retryNanos));
+    }
+
+    /** A {@link RouteOutput.Close} is needed only if the route was open. */
+    private List<RouteOutput> forgetOwner(long nowNanos) {
+        boolean wasOpen = state == State.OPEN;
+        state = State.IDLE;
+        owner = null;
+        if (wasOpen) {
+            return closeRoute();
+        }
+        return hasHeldMessages ? startLocating(nowNanos) : List.of();
+    }
+
+    private List<RouteOutput> closeRoute() {
+        gracePeriodId++;
+        return List.of(new RouteOutput.Close(gracePeriodId));
+    }
+
+    private List<RouteOutput> startLocating(long nowNanos) {
+        state = State.LOCATING;
+        attempt++;
+        waitStartNanos = nowNanos;
+        backoffNanos = initialBackoffNanos();
+        return List.of(new RouteOutput.Locate(attempt));
+    }
+
+    /**
+     * Repeats the pending locate request. Its recipient may have ignored it during a hand-off, or may have been
+     * removed.
+     */
+    private List<RouteOutput> retryLocate(long nowNanos, long nextBackoffNanos) {
+        if (state != State.LOCATING || !hasHeldMessages) {
+            return List.of();
+        }
+        waitStartNanos = nowNanos;
+        backoffNanos = nextBackoffNanos;
+        return List.of(new RouteOutput.Locate(attempt));
+    }
+
+    private long initialBackoffNanos() {
+        return Math.max(1, retryNanos / INITIAL_BACKOFF_DIVISOR);
+    }
+
+    /** Returns whether the route last led to this ownership epoch and has not seen it end. */
+    private boolean isCurrentOwner(NodeId node, long ownershipEpoch) {
+        return node.equals(owner) && epoch == ownershipEpoch;
+    }
+
+    private NodeId requireOwner() {
+        if (owner == null) {
+            throw new AssertionError("A route in state " + state + " has no owner");
+        }
+        return owner;
+    }
+}

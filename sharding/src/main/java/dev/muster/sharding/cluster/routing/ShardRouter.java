@@ -1,0 +1,453 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.ShardView;
+import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
+import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.foundation.observation.EntityStep;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.ActorRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes messages to the entities of one shard, whether they are sent from this node or arrive from another. Thread
+ * safe.
+ *
+ * <p>A sender stays inside the {@link GracePeriodGate} from before it reads the target or the host until its message is
+ * enqueued there. A thread that changes either field waits for a grace period, after which no sender can still be using
+ * the old value.
+ *
+ * <p>This object's lock guards the {@link ShardRoute} and the held messages. User code never runs under the lock or
+ * inside the gate.
+ */
+final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
+    private static final long NO_HAND_OFF = Long.MIN_VALUE;
+
+    private final EntityRegion region;
+    private final ShardId shard;
+    private final GracePeriodGate gate = new GracePeriodGate();
+    private final ShardRoute route = new ShardRoute(ShardingNode.MAX_LOCATE_BACKOFF.toNanos());
+    private final Queue<RequestDelivery> heldMessages = new ArrayDeque<>();
+    private final Target holdTarget = this::hold;
+    private final Target localTarget = this::deliverLocally;
+    private volatile Target target = holdTarget;
+    private volatile @Nullable ShardHost host;
+    /**
+     * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
+     * out by then.
+     */
+    private ShardOwnerActor.@Nullable Prepare deferredPrepare;
+
+    private long deferredSinceNanos;
+    private long heldSinceNanos;
+    private volatile long handOffStartNanos = NO_HAND_OFF;
+    private volatile List<NodeId> unflushedSenders = List.of();
+
+    /** The current destination of messages: the queue of held messages, the local shard or a remote owner. */
+    @FunctionalInterface
+    private interface Target {
+        /** Returns null if the message was accepted, and otherwise the reason for rejecting it. */
+        @Nullable
+        String deliver(RequestDelivery delivery);
+
+        /**
+         * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
+         */
+        default void deliverHeld(RequestDelivery delivery) {
+            deliver(delivery);
+        }
+    }
+
+    /** Sends messages to an owner on another node. */
+    private record RemoteTarget(ShardRouter router, OutboundStreams streams, NodeId owner, long epoch)
+            implements Target {
+        @Override
+        public @Nullable String deliver(RequestDelivery delivery) {
+            return streams.offer(router.shard.number(), epoch, delivery)
+                    ? null
+                    : "too many messages are queued for " + owner.address();
+        }
+
+        @Override
+        public void deliverHeld(RequestDelivery delivery) {
+            streams.sendHeld(router.shard.number(), epoch, delivery);
+        }
+    }
+
+    ShardRouter(EntityRegion region, ShardId shard) {
+        this.region = region;
+        this.shard = shard;
+    }
+
+    /** Returns the shard's local entities that have unacknowledged outbox messages. */
+    Collection<UnansweredMessages> unansweredMessages() {
+        ShardHost localHost = host;
+        return localHost == null ? List.of() : localHost.unanswered();
+    }
+
+    ShardId shard() {
+        return shard;
+    }
+
+    EntityRegion region() {
+        return region;
+    }
+
+    /**
+     * Sends a message from this node, or fails it as overloaded if the queue is full.
+     *
+     * @param cachedActivation the local activation that received the previous message to the same entity, if any
+     * @return the activation that received this message, or null if it was not delivered locally
+     * @throws Overloaded if the message is a tell and was rejected
+     */
+    @Override
+    public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+        if (target == holdTarget && !delivery.replyTo().isOneWay() && region.hasNoHost()) {
+            // A timeout would leave the caller unsure of the outcome. A tell has no caller, so it waits for a host.
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.NOT_OWNER,
+                            delivery.label() + ": " + region.describeNoHost() + "; nothing was done");
+            return null;
+        }
+        Activation activation = null;
+        String rejectionReason = null;
+        int ticket = gate.enter();
+        try {
+            Target current = target;
+            ShardHost localHost = current == localTarget ? host : null;
+            if (localHost == null) {
+                rejectionReason = current.deliver(delivery);
+            } else {
+                region.recordDelivery(delivery.entityId(), shard);
+                activation = cachedActivation != null && cachedActivation.deliver(delivery)
+                        ? cachedActivation
+                        : localHost.deliver(delivery);
+            }
+        } finally {
+            gate.exit(ticket);
+        }
+        if (rejectionReason != null) {
+            String message = failAsOverloaded(delivery, rejectionReason);
+            if (delivery.replyTo().isOneWay()) {
+                throw new Overloaded(message);
+            }
+        }
+        return activation;
+    }
+
+    /**
+     * Delivers a message from another node. Fails it if this node no longer owns the shard in the given ownership
+     * epoch.
+     */
+    void deliverFromRemote(RequestDelivery delivery, long epoch) {
+        int ticket = gate.enter();
+        try {
+            ShardHost localHost = host;
+            if (localHost != null && localHost.epoch() == epoch) {
+                region.recordDelivery(delivery.entityId(), shard);
+                localHost.deliver(delivery);
+                return;
+            }
+        } finally {
+            gate.exit(ticket);
+        }
+        region.node().counters().misroutedRequests.increment();
+        delivery.replyTo()
+                .fail(
+                        ReplyStatus.NOT_OWNER,
+                        delivery.label() + " moved to another node before it received this request; nothing was done");
+    }
+
+    /**
+     * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
+     * stopped since.
+     */
+    void onShardLocated(ShardLocated located) {
+        updateRoute(() -> {
+            ShardHost localHost = host;
+            boolean isStale = located.owner().equals(region.node().self())
+                    && (localHost == null || localHost.epoch() != located.epoch());
+            return isStale ? List.of() : route.onShardLocated(located.attempt(), located.owner(), located.epoch());
+        });
+    }
+
+    void onDrainRequest(DrainShard request) {
+        updateRoute(() -> route.onDrainRequest(request.owner(), request.epoch(), request.round()));
+    }
+
+    /** Called when all senders that used the route before it closed have left the gate. */
+    void onGracePeriodElapsed(long gracePeriodId) {
+        updateRoute(() -> route.onGracePeriodElapsed(gracePeriodId, System.nanoTime()));
+    }
+
+    void onShardReleased(ShardReleased released) {
+        updateRoute(() -> route.onShardReleased(released.owner(), released.epoch(), System.nanoTime()));
+    }
+
+    /** Passes a node's flush marker to the owner actor, if it belongs to the current ownership epoch. */
+    void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker) {
+        ShardHost current = host;
+        if (current != null && current.epoch() == marker.epoch()) {
+            current.ownerActor()
+                    .tell(new ShardOwnerActor.StreamFlushed(from, stream, marker.round()), ActorRef.noSender());
+        }
+    }
+
+    void onMemberRemoved(NodeId node) {
+        updateRoute(() -> route.onMemberRemoved(node, System.nanoTime()));
+        ShardHost current = host;
+        if (current != null) {
+            current.ownerActor().tell(new ShardOwnerActor.MemberRemoved(node), ActorRef.noSender());
+        }
+    }
+
+    /** Discards held messages whose asks have finished, and retries the locate request if it is due. */
+    void tick(long nowNanos) {
+        updateRoute(() -> {
+            if (heldMessages.isEmpty()) {
+                return List.of();
+            }
+            int before = heldMessages.size();
+            heldMessages.removeIf(delivery -> delivery.replyTo().isFinished());
+            region.heldMessagePermits().release(before - heldMessages.size());
+            return heldMessages.isEmpty() ? route.onHeldQueueEmptied() : route.tick(nowNanos);
+        });
+    }
+
+    /** Called when the shard starts on this node. */
+    synchronized void attachHost(ShardHost started) {
+        host = started;
+        if (deferredPrepare != null
+                && System.nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
+            started.ownerActor().tell(deferredPrepare, ActorRef.noSender());
+        }
+        deferredPrepare = null;
+    }
+
+    /** Asks the owner actor to quiesce the shard. An unused shard has no owner actor yet, so one is started first. */
+    synchronized void prepareHandOff(ShardOwnerActor.Prepare prepare) {
+        ShardHost current = host;
+        if (current != null) {
+            current.ownerActor().tell(prepare, ActorRef.noSender());
+        } else {
+            deferredPrepare = prepare;
+            deferredSinceNanos = System.nanoTime();
+            region.pekkoRegion().tell(new ShardOwnerActor.Start(shard.number()), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Stops delivering to the shard's local entities, and notifies the owner actor once all senders have left the gate.
+     */
+    void detachHost(ShardHost stopping) {
+        updateRoute(() -> {
+            if (host == stopping) {
+                host = null;
+                unflushedSenders = List.of();
+            }
+            return route.onShardReleased(region.node().self(), stopping.epoch(), System.nanoTime());
+        });
+        gate.afterGracePeriod(
+                () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
+    }
+
+    boolean isHosted() {
+        return host != null;
+    }
+
+    /** Returns whether any of the shard's entities is in memory on this node. */
+    boolean hasActiveEntities() {
+        ShardHost current = host;
+        return current != null && !current.activations().isEmpty();
+    }
+
+    /** Returns the shard's owner actor, or null if this node does not host the shard. */
+    @Nullable
+    ActorRef ownerActor() {
+        ShardHost current = host;
+        return current == null ? null : current.ownerActor();
+    }
+
+    /**
+     * Describes where a request that has not left this node is waiting, as a clause for a timeout message. Returns an
+     * empty string if that is unknown.
+     */
+    String describeProgress(String entityId, @Nullable NodeId owner) {
+        if (owner != null) {
+            ShardHost current = host;
+            return current == null ? "" : current.describeProgress(entityId);
+        }
+        if (region.hasNoHost()) {
+            return region.describeNoHost();
+        }
+        synchronized (this) {
+            long millis = Duration.ofNanos(System.nanoTime() - heldSinceNanos).toMillis();
+            return heldMessages.isEmpty()
+                    ? ""
+                    : heldMessages.size() + " requests have waited for it for up to " + millis + " ms";
+        }
+    }
+
+    /** Returns this node's view of the shard, for diagnostics. */
+    ShardView view(double messagesPerSecond) {
+        ShardHost current = host;
+        int waiting;
+        synchronized (this) {
+            waiting = heldMessages.size();
+        }
+        return new ShardView(
+                shard.number(),
+                owner(),
+                current == null ? 0 : current.epoch(),
+                current == null ? 0 : current.activations().size(),
+                messagesPerSecond,
+                waiting,
+                handOffStartNanos == NO_HAND_OFF ? null : Duration.ofNanos(System.nanoTime() - handOffStartNanos),
+                unflushedSenders);
+    }
+
+    /** Starts timing a hand-off, or records that it was abandoned. */
+    void setHandOffInProgress(boolean isInProgress) {
+        if (!isInProgress) {
+            recordHandOffResult(EntityStep.Result.TIMEOUT);
+        } else if (handOffStartNanos == NO_HAND_OFF) {
+            handOffStartNanos = System.nanoTime();
+        }
+    }
+
+    /** Called after the last entity and the owner actor have stopped. */
+    void onShardStopped() {
+        recordHandOffResult(EntityStep.Result.SUCCESS);
+    }
+
+    private void recordHandOffResult(EntityStep.Result result) {
+        if (handOffStartNanos != NO_HAND_OFF) {
+            region.observer().recordHandOff(result, System.nanoTime() - handOffStartNanos);
+            handOffStartNanos = NO_HAND_OFF;
+        }
+    }
+
+    void setUnflushedSenders(List<NodeId> senders) {
+        unflushedSenders = senders;
+    }
+
+    /** Returns the node that messages currently go to, or null while they are being held. */
+    @Nullable
+    NodeId owner() {
+        Target current = target;
+        if (current == localTarget) {
+            return region.node().self();
+        }
+        return current instanceof RemoteTarget remote ? remote.owner() : null;
+    }
+
+    @Override
+    public void sendLocateRequest(RouteOutput.Locate output) {
+        LocateShard locate = new LocateShard(
+                region.typeContext().typeName(),
+                shard.number(),
+                output.attempt(),
+                region.node().self());
+        region.node().locatorFor(region).tell(locate, ActorRef.noSender());
+    }
+
+    @Override
+    public void openRoute(RouteOutput.Open output) {
+        Target next = output.owner().equals(region.node().self())
+                ? localTarget
+                : new RemoteTarget(this, region.node().streamsTo(output.owner()), output.owner(), output.epoch());
+        region.heldMessagePermits().release(heldMessages.size());
+        for (RequestDelivery delivery = heldMessages.poll(); delivery != null; delivery = heldMessages.poll()) {
+            next.deliverHeld(delivery);
+        }
+        target = next;
+    }
+
+    @Override
+    public void closeRoute(RouteOutput.Close output) {
+        target = holdTarget;
+        gate.afterGracePeriod(() -> region.node()
+                .controlActor()
+                .tell(new ShardControlActor.GracePeriodElapsed(this, output.gracePeriodId()), ActorRef.noSender()));
+    }
+
+    @Override
+    public void flushStreams(RouteOutput.Flush output) {
+        String type = region.typeContext().typeName();
+        if (output.owner().equals(region.node().self())) {
+            onFlushMarker(
+                    output.owner(),
+                    0,
+                    new StreamItem.FlushMarker(type, shard.number(), output.epoch(), output.round()));
+        } else {
+            region.node().streamsTo(output.owner()).flush(type, shard.number(), output.epoch(), output.round());
+        }
+    }
+
+    private @Nullable String hold(RequestDelivery delivery) {
+        synchronized (this) {
+            if (target != holdTarget) {
+                return target.deliver(delivery);
+            }
+            if (!region.heldMessagePermits().tryAcquire()) {
+                return region.hasNoHost()
+                        ? region.describeNoHost() + "; the limit of held messages is reached"
+                        : "the owner of shard " + shard
+                                + " is not known yet, and the limit of held messages is reached";
+            }
+            if (heldMessages.isEmpty()) {
+                heldSinceNanos = System.nanoTime();
+            }
+            heldMessages.add(delivery);
+            applyOutputs(route.onMessageHeld(System.nanoTime()));
+            return null;
+        }
+    }
+
+    /**
+     * If the shard has stopped on this node, the message is held until the shard has been started again, here or
+     * elsewhere.
+     */
+    private @Nullable String deliverLocally(RequestDelivery delivery) {
+        ShardHost localHost = host;
+        if (localHost == null) {
+            return hold(delivery);
+        }
+        region.recordDelivery(delivery.entityId(), shard);
+        localHost.deliver(delivery);
+        return null;
+    }
+
+    private synchronized void updateRoute(Supplier<List<RouteOutput>> input) {
+        applyOutputs(input.get());
+    }
+
+    private void applyOutputs(List<RouteOutput> outputs) {
+        outputs.forEach(output -> output.dispatchTo(this));
+    }
+
+    /** Fails the delivery and returns the error message. */
+    private String failAsOverloaded(RequestDelivery delivery, String reason) {
+        String message = delivery.label() + ": " + reason + "; nothing was done";
+        region.node().counters().overloads.increment();
+        delivery.replyTo().fail(ReplyStatus.OVERLOADED, message);
+        return message;
+    }
+}

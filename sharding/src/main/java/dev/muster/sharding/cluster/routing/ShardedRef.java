@@ -1,0 +1,331 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Feed;
+import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.observation.Tracer;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutsideTarget;
+import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.subscription.Feeds;
+import dev.muster.sharding.foundation.subscription.PollTarget;
+import dev.muster.sharding.foundation.subscription.Subscriptions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
+public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
+    private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+
+    private final EntityGateway gateway;
+    private final EntityGateway.Route route;
+    private final String id;
+    /**
+     * The entity that uses this reference, if any. It must not send without a node lease, because it may already be
+     * active on another node.
+     */
+    private final @Nullable EntityBehavior sender;
+    /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
+    private final @Nullable EncodedValue fixedBody;
+    /** The local activation that received the last message, cached to save a lookup. */
+    private volatile @Nullable Activation cachedActivation;
+
+    private ShardedRef(
+            EntityGateway gateway, String id, @Nullable EntityBehavior sender, @Nullable EncodedValue fixedBody) {
+        this.gateway = gateway;
+        this.route = gateway.routeTo(id);
+        this.id = id;
+        this.sender = sender;
+        this.fixedBody = fixedBody;
+    }
+
+    /** Creates a reference for a caller that is not an entity. */
+    public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityGateway gateway, String id) {
+        return new ShardedRef<>(gateway, id, null, null);
+    }
+
+    /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
+    public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
+            EntityGateway gateway, String id, EntityBehavior sender) {
+        return new ShardedRef<>(gateway, id, sender, null);
+    }
+
+    @Override
+    public EntityRef<E> sendingLegacy(EncodedValue legacy) {
+        return new ShardedRef<>(gateway, id, sender, legacy);
+    }
+
+    @Override
+    public String id() {
+        return id;
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request) {
+        return ask(request, gateway.typeContext().settings().askTimeout());
+    }
+
+    @Override
+    public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
+        requireValidTimeout(timeout);
+        ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
+        return ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity);
+    }
+
+    @Override
+    public <R> CompletionStage<R> askFromOutside(
+            Request<E, R> request,
+            @Nullable Duration timeout,
+            @Nullable IdempotencyKey key,
+            Tracer.@Nullable Parent parent) {
+        if (key != null) {
+            IdempotentRef<E> once = new IdempotentRef<>(this, gateway, key);
+            return once.ask(
+                    request,
+                    timeout == null ? once.defaultTimeout() : timeout,
+                    gateway.observer().startAsk(id, request.getClass(), parent));
+        }
+        Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
+        requireValidTimeout(askTimeout);
+        ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
+        return ask(request, askTimeout, null, ObservedActivity.traceContextOf(activity), activity);
+    }
+
+    @Override
+    public <R> R await(Request<E, R> request) {
+        checkNoSelfDeadlock();
+        return EntityRef.super.await(request);
+    }
+
+    /** Throws before anything is sent if an entity is about to block on a request to itself. */
+    void checkNoSelfDeadlock() {
+        IllegalStateException deadlock =
+                gateway.asks().threads().checkWaitForReply(gateway.typeContext().typeName(), id);
+        if (deadlock != null) {
+            throw deadlock;
+        }
+    }
+
+    @Override
+    public OnceRef<E> once(String key) {
+        return once(key, gateway.asks().platform().now());
+    }
+
+    @Override
+    public OnceRef<E> once(String key, Instant firstTried) {
+        return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()));
+    }
+
+    @Override
+    public <R> LivePublisher<R> watch(Request<E, R> query) {
+        EncodedValue encoded = fixedBody == null
+                ? gateway.typeContext().encodeRequest(query)
+                : gateway.typeContext().requireFits(query, fixedBody);
+        return Feeds.watch(this, encoded, query.getClass());
+    }
+
+    /** Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. */
+    public <V> Feed<V> events() {
+        return Feeds.events(this);
+    }
+
+    @Override
+    public CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout) {
+        PendingAsk<Cbor> pending = gateway.asks().newAsk(gateway, id, WatchKey.class, timeout);
+        if (!pending.isFinished()) {
+            RequestDelivery delivery = new RequestDelivery(gateway.typeContext().typeName(), id, query, pending, key);
+            pending.setDelivery(delivery);
+            route.send(delivery, null);
+        }
+        return pending;
+    }
+
+    @Override
+    public Subscriptions subscriptions() {
+        return gateway.subscriptions();
+    }
+
+    @Override
+    public TypeProtocol protocol() {
+        return gateway.protocol();
+    }
+
+    @Override
+    public boolean isRolloutInProgress() {
+        return gateway.typeContext().rollout().isInProgress();
+    }
+
+    @Override
+    public EntityName entityName() {
+        return new EntityName(gateway.typeContext().typeName(), id);
+    }
+
+    @Override
+    public EncodedValue encodeRequest(Object request) {
+        gateway.protocol().requireInboxSupport();
+        gateway.typeContext().requireJournalFence();
+        EncodedValue encoded =
+                gateway.typeContext().requireFits(request, gateway.protocol().encodeStoredRequest(request));
+        return gateway.typeContext().rollout().chooseRequestEncoding(gateway.protocol(), request, encoded);
+    }
+
+    @Override
+    public void requireReadable(String senderType, EncodedValue request) {
+        gateway.typeContext()
+                .rollout()
+                .requireReadableRequest(senderType, gateway.typeContext().typeName(), request);
+    }
+
+    /** Returns a reference whose asks send a request as it is now, even if the caller changes it later. */
+    ShardedRef<E> withFixedBody(Request<E, ?> request) {
+        return fixedBody == null && gateway.typeContext().toLocalPayload(request) instanceof EncodedValue body
+                ? new ShardedRef<>(gateway, id, sender, body)
+                : this;
+    }
+
+    /** Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity. */
+    <R> CompletionStage<R> askAttempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
+        return ask(request, timeout, key, trace, null);
+    }
+
+    private static void requireValidTimeout(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new IllegalArgumentException(
+                    "timeout must be positive and at most " + MAX_TIMEOUT + ", was " + timeout);
+        }
+    }
+
+    static <R> CompletionStage<R> failBeforeSending(EntityException failure, @Nullable ObservedActivity activity) {
+        if (activity != null) {
+            activity.end(failure);
+        }
+        return CompletableFuture.failedFuture(failure);
+    }
+
+    private <R> CompletionStage<R> ask(
+            Request<E, R> request,
+            Duration timeout,
+            @Nullable DeliveryKey key,
+            String trace,
+            @Nullable ObservedActivity activity) {
+        if (!maySend()) {
+            return failBeforeSending(noLeaseException(), activity);
+        }
+        Object payload;
+        try {
+            payload = fixedBody == null
+                    ? gateway.typeContext().toLocalPayload(request)
+                    : gateway.typeContext().requireFits(request, fixedBody);
+        } catch (UnserializableMessage unserializable) {
+            return failBeforeSending(unserializable, activity);
+        }
+        PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
+        if (!pending.isFinished()) {
+            RequestDelivery delivery =
+                    new RequestDelivery(gateway.typeContext().typeName(), id, payload, pending, key, trace);
+            pending.setDelivery(delivery);
+            if (sender == null) {
+                send(delivery);
+            } else {
+                sendOrDefer(sender, delivery, pending);
+            }
+        }
+        return pending;
+    }
+
+    private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
+        Runnable sendAction = () -> sendDeferred(delivery);
+        if (sendingEntity.tryDeferSend(sendAction)) {
+            pending.setBeforeWaitAction(() -> sendingEntity.sendNowIfDeferred(sendAction));
+        } else {
+            send(delivery);
+        }
+    }
+
+    @Override
+    public void tell(Request<E, ?> request) {
+        if (!maySend()) {
+            throw noLeaseException();
+        }
+        Object payload = gateway.typeContext().toLocalPayload(request);
+        String trace = gateway.observer().traceTell(id, request.getClass());
+        RequestDelivery delivery =
+                new RequestDelivery(gateway.typeContext().typeName(), id, payload, gateway.tellRetrier(), null, trace);
+        if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
+            send(delivery);
+        }
+    }
+
+    private boolean maySend() {
+        return sender == null || gateway.hasLease();
+    }
+
+    private NotOwner noLeaseException() {
+        gateway.counters().fencedRequests.increment();
+        return new NotOwner("An entity cannot send to " + this
+                + ": this node has no valid lease, because too few members can reach it");
+    }
+
+    /**
+     * Sends a deferred message. The sending handler has already returned, so a rejection can only be counted and
+     * logged.
+     */
+    private void sendDeferred(RequestDelivery delivery) {
+        if (delivery.replyTo().isFinished()) {
+            return;
+        }
+        try {
+            send(delivery);
+        } catch (Overloaded | UnserializableMessage rejected) {
+            gateway.tellRetrier().recordDropped(rejected);
+        }
+    }
+
+    private void send(RequestDelivery delivery) {
+        Activation previous = cachedActivation;
+        Activation current = route.send(delivery, previous);
+        if (current != previous) {
+            cachedActivation = current;
+        }
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof ShardedRef<?> that
+                && gateway.typeContext()
+                        .typeName()
+                        .equals(that.gateway.typeContext().typeName())
+                && id.equals(that.id);
+    }
+
+    @Override
+    public int hashCode() {
+        return id.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return gateway.typeContext().typeName() + " [" + id + "]";
+    }
+}

@@ -1,0 +1,504 @@
+package dev.muster.sharding.cluster.routing;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.NodeLease;
+import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
+import dev.muster.sharding.cluster.placement.ShardBalancing;
+import dev.muster.sharding.cluster.placement.TypeRoles;
+import dev.muster.sharding.cluster.release.MessageRoles;
+import dev.muster.sharding.cluster.release.ReleaseRoles;
+import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
+import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
+import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.cluster.transport.StreamTransport;
+import dev.muster.sharding.cluster.transport.TransportHandler;
+import dev.muster.sharding.core.entity.ClusterFeatures;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.request.AskRegistry;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
+ * to other nodes, and the {@link ShardControlActor}. It also derives the features that other members support from their
+ * roles. Thread safe.
+ */
+public final class ShardingNode implements TransportHandler, ClusterFeatures, EntityGateway.Directory {
+    /** The maximum interval between a sender's locate requests for a shard. */
+    static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
+    /** How long an owner waits for a shard to quiesce before it abandons the hand-off. */
+    static final Duration HAND_OFF_PREPARE_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * How long a quiesced shard waits for Pekko to stop it. This is long because shards move one after another when a
+     * node leaves.
+     */
+    static final Duration HAND_OFF_STOP_TIMEOUT = Duration.ofSeconds(20);
+
+    private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
+    private static final String RETIRED_TYPES_KEY = "muster.retired-types";
+
+    private final ExtendedActorSystem system;
+    private final Cluster cluster;
+    private final NodeId self;
+    private final NodeLease lease;
+    private final ShardingStats counters;
+    private final StreamTransport transport;
+    private final AskRegistry asks;
+    private final Map<String, EntityRegion> regions = new ConcurrentHashMap<>();
+    private final Map<String, HandOffCoordinator> handOffs = new ConcurrentHashMap<>();
+    /** The entity types without a journal fence, whose events a former owner may still write. */
+    private final Set<String> unfencedTypes;
+
+    private final boolean keepsRollback;
+    private final Set<String> retiredTypes;
+    private final Observers observers;
+    private final AtomicLong lastEpoch = new AtomicLong();
+    private final ShardBalancing balancing;
+    private final ActorRef controlActor;
+    private final GracefulLeave gracefulLeave = new GracefulLeave(this);
+
+    private ShardingNode(ExtendedActorSystem system) {
+        this.system = system;
+        this.cluster = Cluster.get(system);
+        Config config = system.settings().config();
+        this.unfencedTypes = readUnfencedTypes(config);
+        this.keepsRollback = config.hasPath(KEEP_ROLLBACK_KEY) && config.getBoolean(KEEP_ROLLBACK_KEY);
+        this.retiredTypes =
+                config.hasPath(RETIRED_TYPES_KEY) ? Set.copyOf(config.getStringList(RETIRED_TYPES_KEY)) : Set.of();
+        this.observers = Observers.of(system);
+        this.self = idOf(cluster.selfUniqueAddress());
+        this.lease = NodeLease.of(Adapter.toTyped(system));
+        this.counters = ShardingStats.of(system);
+        this.transport = StreamTransport.of(system);
+        this.asks = AskRegistry.of(system);
+        this.balancing = new ShardBalancing(config, this::requestLoadReport);
+        this.controlActor = ShardControlActor.start(system, this);
+        transport.start(this);
+    }
+
+    /** Starts the node-wide sharding infrastructure. Call it once per actor system, before hosting any entity type. */
+    public static ShardingNode start(ActorSystem system) {
+        ShardingNode node = new ShardingNode((ExtendedActorSystem) system);
+        node.gracefulLeave.addShutdownTasks();
+        ExitConvergenceWaiter.addShutdownTask(system);
+        return node;
+    }
+
+    public EntityRegion startHosting(EntityTypeContext typeContext, ShardingSettings settings) {
+        EntityRegion region = new EntityRegion(this, typeContext, settings, true);
+        regions.put(typeContext.typeName(), region);
+        region.start(settings);
+        return region;
+    }
+
+    /**
+     * Starts routing to an entity type that this node never hosts. Its Pekko region starts only when a host appears,
+     * because the coordinator needs the hosts' settings; see {@link UnhostedTypesActor}.
+     */
+    public EntityRegion startCalling(EntityTypeContext typeContext, ShardingSettings settings) {
+        if (TypeRoles.hostsType(cluster.getSelfRoles(), typeContext.typeName())) {
+            throw new IllegalArgumentException(
+                    typeContext.typeName()
+                            + " cannot be call-only, because the cluster roles of this node advertise it as a host; register the type with Node.Builder.calls");
+        }
+        EntityRegion region = new EntityRegion(this, typeContext, settings, false);
+        regions.put(typeContext.typeName(), region);
+        return region;
+    }
+
+    /**
+     * Lets this node coordinate the entity types that only other members host. Call it after all local types have been
+     * started.
+     */
+    public void coordinateUnhostedTypes(ShardingSettings settings) {
+        UnhostedTypesActor.start(this, settings);
+    }
+
+    public NodeId self() {
+        return self;
+    }
+
+    /** Returns the node lease, which determines whether this node may act for entities. */
+    NodeLease lease() {
+        return lease;
+    }
+
+    ExtendedActorSystem system() {
+        return system;
+    }
+
+    public ShardingStats counters() {
+        return counters;
+    }
+
+    ActorRef controlActor() {
+        return controlActor;
+    }
+
+    ShardBalancing balancing() {
+        return balancing;
+    }
+
+    private void requestLoadReport(String address, String typeName) {
+        memberAt(address).ifPresent(host -> controlActorOf(host).tell(new QueryLoad(typeName), controlActor));
+    }
+
+    /** Creates and registers the hand-off coordinator of an entity type that this node starts to host or coordinate. */
+    HandOffCoordinator createHandOffCoordinator(String typeName) {
+        HandOffCoordinator created = new HandOffCoordinator(
+                typeName,
+                transport.executor(),
+                (address, request) -> memberAt(address)
+                        .ifPresent(owner -> controlActorOf(owner).tell(request, controlActor)));
+        handOffs.put(typeName, created);
+        return created;
+    }
+
+    /** Returns empty if this node neither hosts nor coordinates the entity type. */
+    Optional<HandOffCoordinator> handOffCoordinator(String typeName) {
+        return Optional.ofNullable(handOffs.get(typeName));
+    }
+
+    /** Returns all members in this node's view of the cluster, whatever their status. */
+    Collection<NodeId> members() {
+        List<NodeId> members = new ArrayList<>();
+        cluster.state().getMembers().forEach(member -> members.add(idOf(member.uniqueAddress())));
+        return members;
+    }
+
+    /** Returns the member at a {@code host:port} address, if there is one. */
+    public Optional<NodeId> memberAt(String address) {
+        return members().stream()
+                .filter(member -> member.address().equals(address))
+                .findFirst();
+    }
+
+    /** Returns the member on which an actor runs, or empty if its node is no longer a member. */
+    Optional<NodeId> memberOf(ActorRef actor) {
+        Address address = actor.path().address();
+        return address.hasGlobalScope() ? memberAt(ConsistentHashAllocation.hostAndPort(address)) : Optional.of(self);
+    }
+
+    /**
+     * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region
+     * stops before the node does, so a leaving node uses a random other member that hosts the type. A call-only node
+     * always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
+     */
+    ActorRef locatorFor(EntityRegion region) {
+        if (region.isHosting() && !gracefulLeave.isHandingOff()) {
+            return region.pekkoRegion();
+        }
+        List<Member> hosts = otherAvailableHosts(region.typeContext().typeName());
+        if (hosts.isEmpty()) {
+            return region.isHosting() ? region.pekkoRegion() : system.provider().ignoreRef();
+        }
+        return controlActorOf(idOf(
+                hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())).uniqueAddress()));
+    }
+
+    /** Returns the other members that host an entity type and are up and reachable. */
+    private List<Member> otherAvailableHosts(String typeName) {
+        CurrentClusterState state = cluster.state();
+        Set<Member> unreachable = state.getUnreachable();
+        List<Member> hosts = new ArrayList<>();
+        for (Member member : state.getMembers()) {
+            if (member.status().equals(MemberStatus.up())
+                    && !member.equals(cluster.selfMember())
+                    && !unreachable.contains(member)
+                    && TypeRoles.hostsType(member.getRoles(), typeName)) {
+                hosts.add(member);
+            }
+        }
+        return hosts;
+    }
+
+    /** Returns those of the addresses that do not belong to a member that only calls or coordinates the type. */
+    Set<Address> retainHosts(Set<Address> addresses, String typeName) {
+        Set<Address> hosts = new HashSet<>(addresses);
+        for (Member member : cluster.state().getMembers()) {
+            if (!TypeRoles.hostsType(member.getRoles(), typeName)) {
+                hosts.remove(member.address());
+            }
+        }
+        return hosts;
+    }
+
+    /**
+     * Starts a shard on the node it is allocated to, by sending a locate request whose reply is ignored. A node that is
+     * shutting down does not use its own region for this, because the region would delay the shutdown until it gets a
+     * reply.
+     */
+    void startShard(EntityRegion region, int shard) {
+        ActorRef locator = locatorFor(region);
+        if (!locator.equals(region.pekkoRegion())
+                || CoordinatedShutdown.get(system).getShutdownReason().isEmpty()) {
+            locator.tell(new LocateShard(region.typeContext().typeName(), shard, 0, self), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Passes a locate request from a leaving or call-only member to Pekko's local region. The last host drops it while
+     * it leaves, because its region would delay the shutdown until the shard had a new home.
+     */
+    void forwardLocateRequest(LocateShard request) {
+        EntityRegion region = regions.get(request.type());
+        boolean isLastHostLeaving = gracefulLeave.isHandingOff()
+                && otherAvailableHosts(request.type()).isEmpty();
+        if (region != null && region.isHosting() && !isLastHostLeaving) {
+            region.pekkoRegion().tell(request, ActorRef.noSender());
+        }
+    }
+
+    /** Returns the {@link ShardControlActor} of a node. */
+    ActorRef controlActorOf(NodeId node) {
+        return node.equals(self)
+                ? controlActor
+                : system.provider()
+                        .resolveActorRef("pekko://" + system.name() + "@" + node.address() + "/system/"
+                                + ShardControlActor.NAME);
+    }
+
+    /** Returns the region of an entity type, or null if this node neither hosts nor calls the type. */
+    @Override
+    public @Nullable EntityRegion gateway(String typeName) {
+        return regions.get(typeName);
+    }
+
+    /** Returns whether any member hosts an entity type. */
+    @Override
+    public boolean isHostedByAnyMember(String typeName) {
+        EntityRegion region = regions.get(typeName);
+        if (region != null && region.isHosting()) {
+            return true;
+        }
+        for (Member member : cluster.state().getMembers()) {
+            if (TypeRoles.parse(member.getRoles()).containsKey(typeName)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the router of a shard, or empty if the entity type or shard number is unknown on this node. */
+    Optional<ShardRouter> router(String typeName, int shard) {
+        EntityRegion region = regions.get(typeName);
+        return region == null || shard < 0 || shard >= region.routers().size()
+                ? Optional.empty()
+                : Optional.of(region.routers().get(shard));
+    }
+
+    /** Returns an ownership epoch number that is unique on this node. */
+    long nextEpoch() {
+        return lastEpoch.incrementAndGet();
+    }
+
+    AskRegistry asks() {
+        return asks;
+    }
+
+    OutboundStreams streamsTo(NodeId other) {
+        return transport.streamsTo(other);
+    }
+
+    @Override
+    public void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
+        router(delivery.entityType(), shard).ifPresent(router -> router.deliverFromRemote(delivery, epoch));
+    }
+
+    @Override
+    public void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
+        router(flushMarker.entityType(), flushMarker.shard())
+                .ifPresent(router -> router.onFlushMarker(from, stream, flushMarker));
+    }
+
+    @Override
+    public void onTellReturned(RequestDelivery delivery, String reason) {
+        EntityRegion region = regions.get(delivery.entityType());
+        if (region != null) {
+            region.tellRetrier().requestRetry(delivery, reason);
+        }
+    }
+
+    @Override
+    public void onReply(long correlationId, EncodedReply answer) {
+        asks.onRemoteReply(correlationId, answer);
+    }
+
+    @Override
+    public int maxMessageBytesOf(NodeId node) {
+        return MessageRoles.maxMessageBytes(rolesOf(node));
+    }
+
+    /**
+     * Every release that advertises a protocol hash supports the {@code NOT_YET} status. If this node advertises none,
+     * as in a plain Pekko application, all members are assumed to run the same release.
+     */
+    @Override
+    public boolean supportsNotYetStatus(NodeId node) {
+        return !ReleaseRoles.predatesProtocolRole(rolesOf(node))
+                || ReleaseRoles.protocolHash(cluster.selfMember().getRoles()).isEmpty();
+    }
+
+    @Override
+    public boolean supportsStoredReplies() {
+        return allMembersMatch(this::supportsIdempotencyKeys);
+    }
+
+    @Override
+    public boolean supportsOutboxAndReminders() {
+        return allMembersMatch(this::supportsOutboxMessages);
+    }
+
+    /** Earlier releases cannot read stored trace contexts, so none are stored while a rollback must remain possible. */
+    @Override
+    public boolean supportsStoredTraces() {
+        return !keepsRollback && allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.STORED_TRACES));
+    }
+
+    @Override
+    public boolean supportsWorkflowGraphs() {
+        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.WORKFLOW_GRAPHS));
+    }
+
+    @Override
+    public boolean supportsOpenWorkflowSteps() {
+        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.OPEN_WORKFLOW_STEPS));
+    }
+
+    @Override
+    public boolean supportsJournalFence(String typeName) {
+        return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
+    }
+
+    /**
+     * Returns whether an entity type is permanently retired: it is listed in {@code muster.retired-types}, no member
+     * hosts it, and no rollback can bring it back.
+     */
+    @Override
+    public boolean isRetired(String typeName) {
+        return retiredTypes.contains(typeName)
+                && !keepsRollback
+                && allMembersMatch(roles -> !TypeRoles.hostsType(roles, typeName));
+    }
+
+    private static Set<String> readUnfencedTypes(Config config) {
+        String store = "muster.persistence.cassandra";
+        return config.getString("pekko.persistence.journal.plugin").startsWith(store)
+                ? Set.copyOf(config.getStringList(store + ".stale-writes-found-at-recovery"))
+                : Set.of();
+    }
+
+    private boolean allMembersMatch(Predicate<Set<String>> rolePredicate) {
+        for (Member member : cluster.state().getMembers()) {
+            if (!rolePredicate.test(member.getRoles())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public boolean supportsKey(NodeId node, DeliveryKey key) {
+        Set<String> roles = rolesOf(node);
+        if (key instanceof WatchKey) {
+            return hasRoleIfSelfHasIt(roles, MessageRoles.WATCHES);
+        }
+        return key instanceof IdempotencyKey ? supportsIdempotencyKeys(roles) : supportsOutboxMessages(roles);
+    }
+
+    private boolean supportsOutboxMessages(Set<String> roles) {
+        return hasRoleIfSelfHasIt(roles, MessageRoles.STORED_MESSAGES);
+    }
+
+    /**
+     * If this node lacks the role itself, as in a plain Pekko application, all members are assumed to run the same
+     * release.
+     */
+    private boolean hasRoleIfSelfHasIt(Set<String> roles, String role) {
+        return roles.contains(role) || !cluster.selfMember().getRoles().contains(role);
+    }
+
+    /**
+     * Idempotency keys were introduced together with chunked messages, whose size limit members advertise as a role. If
+     * this node advertises no limit, as in a plain Pekko application, all members are assumed to run the same release.
+     */
+    private boolean supportsIdempotencyKeys(Set<String> roles) {
+        return MessageRoles.maxMessageBytes(roles) > 0
+                || MessageRoles.maxMessageBytes(cluster.selfMember().getRoles()) == 0;
+    }
+
+    private Set<String> rolesOf(NodeId node) {
+        for (Member member : cluster.state().getMembers()) {
+            if (idOf(member.uniqueAddress()).equals(node)) {
+                return member.getRoles();
+            }
+        }
+        return Set.of();
+    }
+
+    @Override
+    public void onNodeRemoved(NodeId node) {
+        asks.onNodeRemoved(node);
+    }
+
+    void retryLocateRequests(long nowNanos) {
+        regions.values().forEach(region -> region.retryLocateRequests(nowNanos));
+    }
+
+    void tick(long nowNanos) {
+        regions.values().forEach(region -> region.tick(nowNanos));
+        observers.tick(nowNanos);
+    }
+
+    void onMemberRemoved(NodeId node) {
+        regions.values().forEach(region -> region.routers().forEach(router -> router.onMemberRemoved(node)));
+        handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
+        transport.onNodeRemoved(node);
+    }
+
+    GracefulLeave gracefulLeave() {
+        return gracefulLeave;
+    }
+
+    Collection<EntityRegion> regions() {
+        return regions.values();
+    }
+
+    static NodeId idOf(UniqueAddress node) {
+        return new NodeId(
+                node.address().getHost().orElseThrow(), node.address().getPort().orElseThrow(), node.longUid());
+    }
+}

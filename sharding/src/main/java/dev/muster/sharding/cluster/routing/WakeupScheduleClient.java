@@ -1,0 +1,124 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
+import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.AbstractActor.ActorContext;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.TimerScheduler;
+import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotFailed;
+import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects a shard's owner actor to the shard's {@link WakeupScheduleActor}, which it starts on demand. Most shards
+ * have no wake-up schedule, so it first checks for a snapshot, which costs one read. The check has a random delay
+ * because many shards start at the same time.
+ *
+ * <p>The owner actor passes the messages that it does not handle itself to {@link #tryHandle}. Not thread safe.
+ */
+final class WakeupScheduleClient {
+    private static final Duration MIN_INITIAL_DELAY = Duration.ofMillis(500);
+    private static final Duration MAX_INITIAL_DELAY = Duration.ofMillis(2500);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    private final ActorContext context;
+    private final TimerScheduler timers;
+    private final String typeName;
+    private final int shard;
+    private final ShardHost host;
+    /**
+     * The registrations that have not completed. They are tracked here because the actor may terminate before it has
+     * processed them.
+     */
+    private final Set<Register> pendingRegistrations = ConcurrentHashMap.newKeySet();
+
+    private @Nullable ActorRef scheduleActor;
+
+    private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        LOOK,
+        ACTOR_TERMINATED
+    }
+
+    WakeupScheduleClient(ActorContext context, TimerScheduler timers, String typeName, int shard, ShardHost host) {
+        this.context = context;
+        this.timers = timers;
+        this.typeName = typeName;
+        this.shard = shard;
+        this.host = host;
+    }
+
+    /** Schedules the check for a stored schedule. Called when the shard starts on this node. */
+    void start() {
+        long delayMillis = Platform.of(context.system())
+                .random()
+                .nextLong(MIN_INITIAL_DELAY.toMillis(), MAX_INITIAL_DELAY.toMillis());
+        timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(delayMillis));
+    }
+
+    /** Handles a message that concerns the wake-up schedule. Returns false for any other message. */
+    boolean tryHandle(Object message) {
+        if (message instanceof Register registration) {
+            pendingRegistrations.add(registration);
+            getOrStartActor()
+                    .tell(
+                            new Register(
+                                    registration.entityId(),
+                                    registration.wakeupMillis(),
+                                    failure -> completeRegistration(registration, failure)),
+                            context.self());
+        } else if (message instanceof WakeupScheduleActor.Reschedule
+                || message instanceof WakeupScheduleActor.ActivationFailed) {
+            if (scheduleActor
+                    != null) { // Otherwise a stored schedule, if there is one, just activates the entity once more.
+                scheduleActor.tell(message, context.self());
+            }
+        } else if (message == Signal.LOOK) {
+            checkForSnapshot();
+        } else if (message instanceof LoadSnapshotResult result) {
+            if (result.snapshot().isDefined()) {
+                getOrStartActor();
+            }
+        } else if (message instanceof LoadSnapshotFailed) {
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
+        } else if (message == Signal.ACTOR_TERMINATED) {
+            scheduleActor = null;
+            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
+            List.copyOf(pendingRegistrations)
+                    .forEach(registration -> completeRegistration(
+                            registration,
+                            new IllegalStateException("the actor that stores the wake-up schedule has terminated")));
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private void completeRegistration(Register registration, @Nullable Throwable failure) {
+        if (pendingRegistrations.remove(registration)) {
+            registration.callback().accept(failure);
+        }
+    }
+
+    private void checkForSnapshot() {
+        if (scheduleActor == null) {
+            WakeupScheduleActor.requestLatestSnapshot(context.system(), typeName, shard, context.self());
+        }
+    }
+
+    private ActorRef getOrStartActor() {
+        if (scheduleActor == null) {
+            scheduleActor = context.actorOf(
+                    WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits(), host.hasWorkflows()));
+            context.watchWith(scheduleActor, Signal.ACTOR_TERMINATED);
+        }
+        return scheduleActor;
+    }
+}

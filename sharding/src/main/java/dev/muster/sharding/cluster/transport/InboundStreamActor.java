@@ -1,0 +1,281 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.Props;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Receives one stream number from every other node, dispatches the messages and returns credit for them. Its actor path
+ * is the same on all nodes, so Artery compresses the recipient to four bytes. It never throws, whatever it receives.
+ */
+public final class InboundStreamActor extends AbstractActorWithTimers {
+    private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
+    /**
+     * Credit is sent immediately once this much has been consumed. A credit costs as much as a batch, so the threshold
+     * is a quarter of {@link OutboundStream#WINDOW}. The byte threshold is lower, because the chunks of a large message
+     * use only part of the window.
+     */
+    static final StreamPosition CREDIT_THRESHOLD = new StreamPosition(64, 256, 64 << 10);
+    /**
+     * The delay before credit below the threshold is sent. No sender is blocked on it, and a short delay would cause
+     * one credit per batch on a quiet stream.
+     */
+    private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
+
+    private final StreamTransport transport;
+    private final Binding binding;
+    private final Map<NodeId, SenderState> senders = new HashMap<>();
+
+    /** The stream number that this actor serves, and the handler of its messages. */
+    record Binding(int stream, TransportHandler handler) {}
+
+    record NodeRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
+
+    private enum Tick implements NoSerializationVerificationNeeded {
+        INSTANCE
+    }
+
+    /** The receive state for one sending node. */
+    private static final class SenderState {
+        private final NodeId node;
+        private final long session;
+        private final ReceiveWindow window = new ReceiveWindow(CREDIT_THRESHOLD, CREDIT_DELAY.toNanos());
+        private final ChunkAssembler assembler = new ChunkAssembler();
+        private ActorRef creditTo;
+
+        SenderState(NodeId node, long session, ActorRef creditTo) {
+            this.node = node;
+            this.session = session;
+            this.creditTo = creditTo;
+        }
+    }
+
+    /**
+     * Dispatches the messages of one batch. Replies are collected and completed together on another executor, because
+     * their callbacks may block.
+     */
+    private final class BatchDispatcher implements StreamItemCodec.Handler {
+        private final NodeId from;
+        private final ChunkAssembler assembler;
+        private final ReplyTo tellReplyTo;
+        private final List<StreamItem.Reply> replies = new ArrayList<>();
+
+        BatchDispatcher(SenderState senderState) {
+            this.from = senderState.node;
+            this.assembler = senderState.assembler;
+            this.tellReplyTo = new RemoteTell(transport, from, binding.stream());
+        }
+
+        @Override
+        public void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis) {
+            TypeProtocol protocol = transport.protocols().find(delivery.entityType());
+            if (protocol == null) {
+                rejectUnknownType(delivery, correlationId);
+                return;
+            }
+            ReplyTo replyTo = correlationId == StreamItemCodec.NO_CORRELATION_ID
+                    ? tellReplyTo
+                    : newRemoteAsk(correlationId, timeoutMillis, protocol);
+            RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
+            dispatchSafely(() -> binding.handler().onRequest(from, shard, epoch, withReplyTo));
+        }
+
+        @Override
+        public void onReply(StreamItem.Reply reply) {
+            replies.add(reply);
+        }
+
+        @Override
+        public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
+            dispatchSafely(() -> binding.handler().onFlushMarker(from, binding.stream(), flushMarker));
+        }
+
+        @Override
+        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
+            transport
+                    .replyExecutor()
+                    .execute(() -> binding.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
+        }
+
+        @Override
+        public void onChunk(MessageChunk chunk) {
+            Cbor message = assembler.addChunk(chunk);
+            if (message != null) {
+                StreamItemCodec.readReassembled(message, this);
+            }
+        }
+
+        @Override
+        public void onUnknownKind() {
+            transport.counters().unknownItems.increment();
+        }
+
+        private ReplyTo newRemoteAsk(long correlationId, long timeoutMillis, TypeProtocol protocol) {
+            return new RemoteAsk(replyStream(), correlationId, timeoutMillis, protocol, transport.protocols());
+        }
+
+        private OutboundStream replyStream() {
+            return transport.streamsTo(from).streamAt(binding.stream());
+        }
+
+        private void rejectUnknownType(RequestDelivery delivery, long correlationId) {
+            transport.counters().unserializableMessages.increment();
+            if (correlationId != StreamItemCodec.NO_CORRELATION_ID) {
+                String text = transport.self().address() + " has no entity type " + delivery.entityType();
+                replyStream().sendReply(correlationId, EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, text));
+            }
+        }
+
+        private void dispatchSafely(Runnable action) {
+            try {
+                action.run();
+            } catch (RuntimeException failure) {
+                transport.counters().failures.increment();
+                LOG.error("Failed to dispatch a message from [{}]", from, failure);
+            }
+        }
+
+        private void dispatchReplies() {
+            replies.forEach(reply -> binding.handler().onReply(reply.correlationId(), reply.answer()));
+        }
+    }
+
+    private InboundStreamActor(StreamTransport transport, Binding binding) {
+        this.transport = transport;
+        this.binding = binding;
+    }
+
+    static ActorRef start(ExtendedActorSystem system, StreamTransport transport, Binding binding) {
+        Props props = Props.create(InboundStreamActor.class, () -> new InboundStreamActor(transport, binding))
+                .withDispatcher(StreamTransport.DISPATCHER);
+        return system.systemActorOf(props, nameOf(binding.stream()));
+    }
+
+    /** The name is part of the actor path that other nodes send to, so it must not change. */
+    static String nameOf(int stream) {
+        return "muster-gateway-" + stream;
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(StreamBatch.class, this::onBatch)
+                .match(NodeRemoved.class, removed -> removeSender(removed.node()))
+                .match(Tick.class, tick -> senders.values().forEach(this::sendCreditIfDue))
+                .build();
+    }
+
+    private void onBatch(StreamBatch batch) {
+        SenderState senderState = senderStateFor(batch);
+        if (senderState == null) {
+            transport.counters().strayBatches.increment();
+            return;
+        }
+        long lostBefore = senderState.window.lostMessages();
+        if (!senderState.window.onBatch(
+                batch.startPosition(), batch.messageCount(), batch.items().size(), System.nanoTime())) {
+            transport.counters().duplicateBatches.increment();
+            return;
+        }
+        int bufferedBefore = senderState.assembler.bufferedBytes();
+        long lost = senderState.window.lostMessages() - lostBefore;
+        if (lost > 0) {
+            transport.counters().lostOnStreams.add(lost);
+            senderState.assembler.reset();
+        }
+        dispatchBatch(batch, senderState);
+        transport.counters().incompleteBytes.add(senderState.assembler.bufferedBytes() - bufferedBefore);
+        sendCreditIfDue(senderState);
+    }
+
+    private void removeSender(NodeId node) {
+        SenderState removed = senders.remove(node);
+        if (removed != null) {
+            transport.counters().incompleteBytes.add(-removed.assembler.bufferedBytes());
+        }
+    }
+
+    private void dispatchBatch(StreamBatch batch, SenderState senderState) {
+        BatchDispatcher dispatcher = new BatchDispatcher(senderState);
+        try {
+            int count = StreamItemCodec.read(batch.items(), dispatcher);
+            if (count != batch.messageCount()) {
+                transport.counters().malformedFrames.increment();
+            }
+        } catch (MalformedFrameException malformed) {
+            transport.counters().malformedFrames.increment();
+            LOG.debug("Received a malformed batch from [{}]: [{}]", batch.from(), malformed.getMessage());
+        }
+        if (!dispatcher.replies.isEmpty()) {
+            transport.replyExecutor().execute(dispatcher::dispatchReplies);
+        }
+    }
+
+    /**
+     * Returns the state of the batch's sender, creating it if needed. Returns null if the batch is addressed to another
+     * uid or stream, comes from a removed node or an older session, or would exceed the limit of senders.
+     */
+    private @Nullable SenderState senderStateFor(StreamBatch batch) {
+        if (batch.toUid() != transport.self().uid() || batch.stream() != binding.stream()) {
+            return null;
+        }
+        SenderState state = senders.get(batch.from());
+        if (transport.isRemoved(batch.from())) {
+            removeSender(batch.from());
+            return null;
+        }
+        if (state == null || state.session < batch.session()) {
+            if (state == null && senders.size() >= StreamTransport.MAX_NODES) {
+                List.copyOf(senders.keySet()).stream()
+                        .filter(transport::isRemoved)
+                        .forEach(this::removeSender);
+                if (senders.size() >= StreamTransport.MAX_NODES) {
+                    return null;
+                }
+            }
+            removeSender(batch.from());
+            state = new SenderState(batch.from(), batch.session(), getSender());
+            senders.put(batch.from(), state);
+        }
+        if (state.session > batch.session()) {
+            return null;
+        }
+        state.creditTo = getSender();
+        return state;
+    }
+
+    private void sendCreditIfDue(SenderState senderState) {
+        senderState
+                .window
+                .pollCredit(System.nanoTime())
+                .ifPresent(acknowledged -> senderState.creditTo.tell(
+                        new StreamCredit(
+                                transport.self(),
+                                senderState.node.uid(),
+                                binding.stream(),
+                                senderState.session,
+                                acknowledged),
+                        getSelf()));
+        if (senderState.window.hasPendingCredit() && !getTimers().isTimerActive(Tick.INSTANCE)) {
+            getTimers().startSingleTimer(Tick.INSTANCE, Tick.INSTANCE, CREDIT_DELAY);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** The reply target for an ask from another node. It sends the reply on a stream to that node. Thread safe. */
+public final class RemoteAsk implements ReplyTo {
+    private final OutboundStream replyStream;
+    private final long correlationId;
+    private final long timeoutMillis;
+    private final long arrivedNanos = System.nanoTime();
+    private final TypeProtocol protocol;
+    private final ProtocolRegistry protocols;
+    private final AtomicBoolean isAnswered = new AtomicBoolean();
+
+    /**
+     * Creates the reply target for an ask from the node that {@code replyStream} leads to.
+     *
+     * @param timeoutMillis how much longer the caller was going to wait when the request was sent; negative if unknown
+     */
+    public RemoteAsk(
+            OutboundStream replyStream,
+            long correlationId,
+            long timeoutMillis,
+            TypeProtocol protocol,
+            ProtocolRegistry protocols) {
+        this.timeoutMillis = timeoutMillis;
+        this.replyStream = replyStream;
+        this.correlationId = correlationId;
+        this.protocol = protocol;
+        this.protocols = protocols;
+    }
+
+    @Override
+    public long correlationId() {
+        throw new AssertionError(
+                "An ask from " + replyStream.receiver().node() + " must not be forwarded to another node");
+    }
+
+    @Override
+    public void markSentTo(NodeId node) {
+        throw new AssertionError(
+                "An ask from " + replyStream.receiver().node() + " must not be forwarded, but was sent to " + node);
+    }
+
+    @Override
+    public long remainingMillis() {
+        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedNanos);
+        return timeoutMillis < 0 ? timeoutMillis : Math.max(0, timeoutMillis - waitedMillis);
+    }
+
+    @Override
+    public boolean isFinished() {
+        return isAnswered.get();
+    }
+
+    @Override
+    public void requestRetry(RequestDelivery delivery, String reason) {
+        if (replyStream.receiver().supportsNotYetStatus()) {
+            fail(ReplyStatus.NOT_YET, reason);
+        } else {
+            fail(ReplyStatus.NOT_OWNER, reason + "; nothing was done");
+        }
+    }
+
+    @Override
+    public boolean isOneWay() {
+        return false;
+    }
+
+    @Override
+    public void reply(Class<?> request, @Nullable Object value) {
+        if (isAnswered.compareAndSet(false, true)) {
+            replyStream.sendReply(
+                    correlationId,
+                    EncodedReply.encode(protocols, protocol, request, value, replyStream.receiver()::messageLimit));
+        }
+    }
+
+    @Override
+    public void replyEncoded(EncodedReply answer) {
+        if (isAnswered.compareAndSet(false, true)) {
+            replyStream.sendReply(correlationId, answer);
+        }
+    }
+
+    @Override
+    public void fail(ReplyStatus status, String reason) {
+        if (isAnswered.compareAndSet(false, true)) {
+            replyStream.sendReply(correlationId, EncodedReply.failure(status, reason));
+        }
+    }
+}

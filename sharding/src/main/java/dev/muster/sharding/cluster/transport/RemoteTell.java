@@ -1,0 +1,16 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.request.OneWayReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+
+/**
+ * The reply target for tells from another node. It returns a tell that must be retried on the stream with the same
+ * number. Thread safe.
+ */
+record RemoteTell(StreamTransport transport, NodeId from, int stream) implements OneWayReplyTo {
+    @Override
+    public void requestRetry(RequestDelivery request, String reason) {
+        transport.streamsTo(from).streamAt(stream).returnTell(request, reason);
+    }
+}

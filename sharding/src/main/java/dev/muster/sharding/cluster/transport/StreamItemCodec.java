@@ -1,0 +1,298 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestFingerprint;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.request.WireFields;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes the messages of a batch. Each message is prefixed with its length, so that a reader can skip
+ * kinds and fields that a newer release has added.
+ */
+public final class StreamItemCodec {
+    /** The version of the frame that holds the messages of a batch. */
+    static final int VERSION = 1;
+
+    /** A frame that contains no messages. */
+    static final Cbor NO_ITEMS = new Cbor(new FrameWriter(VERSION).toBytes());
+
+    private static final int MAX_LENGTH_PREFIX_BYTES = 5;
+
+    private static final int REQUEST = 1;
+    private static final int REPLY = 2;
+    private static final int FLUSH_MARKER = 3;
+    private static final int RETURNED_TELL = 4;
+    private static final int CHUNK = 5;
+    private static final int IDEMPOTENT_REQUEST = 6;
+    private static final int OUTBOX_MESSAGE = 7;
+    private static final int SETTLEMENT_QUERY = 8;
+
+    private static final int POLL = 9;
+    private static final int MAX_KIND = 127;
+    private static final int MAX_FINGERPRINT_BYTES = 1024;
+
+    /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
+    private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
+
+    /** The correlation id of a tell. No ask has this id. */
+    static final long NO_CORRELATION_ID = 0;
+
+    private StreamItemCodec() {}
+
+    /** Receives the decoded messages. A decoded request has no reply target yet. */
+    public interface Handler {
+        /**
+         * Receives a request.
+         *
+         * @param correlationId the id that the reply must carry, or 0 for a tell
+         * @param timeoutMillis how much longer the caller waits, or -1 if the sender did not include that
+         */
+        void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis);
+
+        void onReply(StreamItem.Reply reply);
+
+        void onFlushMarker(StreamItem.FlushMarker flushMarker);
+
+        void onTellReturned(StreamItem.ReturnedTell returnedTell);
+
+        /**
+         * Receives a chunk of a large message. Once all chunks have arrived, {@link #readReassembled} decodes the
+         * message.
+         */
+        void onChunk(MessageChunk chunk);
+
+        /** Called for a message kind that this release does not support. */
+        void onUnknownKind();
+    }
+
+    /**
+     * Encodes one message, without its length prefix.
+     *
+     * @throws UnserializableMessage if the item is a request that cannot be encoded
+     */
+    static Cbor write(StreamItem item, ProtocolRegistry protocols) {
+        FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
+        if (item instanceof StreamItem.Request request) {
+            RequestDelivery delivery = request.delivery();
+            out.writeVarint(request.shard())
+                    .writeVarint(request.epoch())
+                    .writeString(delivery.entityType())
+                    .writeString(delivery.entityId())
+                    .writeVarint(delivery.replyTo().correlationId());
+            WireFields.write(delivery.encodeRequest(protocols), out);
+            writeKey(delivery.key(), out);
+            writeOptionalFields(delivery, out);
+        } else if (item instanceof StreamItem.Reply reply) {
+            out.writeVarint(reply.correlationId());
+            WireFields.write(reply.answer(), out);
+        } else if (item instanceof StreamItem.FlushMarker flushMarker) {
+            out.writeString(flushMarker.entityType())
+                    .writeVarint(flushMarker.shard())
+                    .writeVarint(flushMarker.epoch())
+                    .writeVarint(flushMarker.round());
+        } else if (item instanceof StreamItem.ReturnedTell returnedTell) {
+            RequestDelivery delivery = returnedTell.delivery();
+            out.writeString(delivery.entityType())
+                    .writeString(delivery.entityId())
+                    .writeString(returnedTell.reason());
+            WireFields.write(delivery.encodeRequest(protocols), out);
+            writeTrace(delivery, out);
+        }
+        return new Cbor(out.toBytes());
+    }
+
+    /**
+     * Writes the trace and, for an ask, the remaining timeout and the key's fingerprint. Earlier releases skip the
+     * fields they do not know.
+     */
+    private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
+        long remainingMillis = delivery.replyTo().remainingMillis();
+        if (remainingMillis < 0) {
+            writeTrace(delivery, out);
+        } else {
+            out.writeString(delivery.trace()).writeVarint(remainingMillis);
+            RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
+            if (fingerprint != null) {
+                out.writeBytes(fingerprint.toBytes());
+            }
+        }
+    }
+
+    /** Writes the trace context as a trailing field, if there is one. Releases that do not support it skip it. */
+    private static void writeTrace(RequestDelivery delivery, FrameWriter out) {
+        if (!delivery.trace().isEmpty()) {
+            out.writeString(delivery.trace());
+        }
+    }
+
+    private static String readTrace(FrameReader in, int end) {
+        return in.hasMoreInSection(end) ? WireFields.readTrace(in) : TraceContext.NONE;
+    }
+
+    private static void writeKey(@Nullable DeliveryKey key, FrameWriter out) {
+        if (key instanceof IdempotencyKey idempotencyKey) {
+            WireFields.write(idempotencyKey, out);
+        } else if (key instanceof OutboxMessageKey outboxKey) {
+            WireFields.write(outboxKey, out);
+        } else if (key instanceof SettlementQueryKey queryKey) {
+            WireFields.write(queryKey, out);
+        } else if (key instanceof WatchKey watchKey) {
+            WireFields.write(watchKey, out);
+        }
+    }
+
+    private static @Nullable DeliveryKey readKey(int kind, FrameReader in) {
+        return switch (kind) {
+            case IDEMPOTENT_REQUEST -> WireFields.readIdempotencyKey(in);
+            case OUTBOX_MESSAGE -> WireFields.readOutboxMessageKey(in);
+            case SETTLEMENT_QUERY -> WireFields.readSettlementQueryKey(in);
+            case POLL -> WireFields.readWatchKey(in);
+            default -> null;
+        };
+    }
+
+    /** Encodes a chunk of an encoded message, without its length prefix. */
+    static Cbor write(MessageChunk chunk) {
+        return new Cbor(new FrameWriter(CHUNK)
+                .writeVarint(chunk.offset())
+                .writeVarint(chunk.totalBytes())
+                .writeBytes(chunk.bytes().bytes())
+                .toBytes());
+    }
+
+    /** Returns an upper bound of the bytes that a message occupies in a batch, including its length prefix. */
+    static int maxSizeInBatch(Cbor frame) {
+        return MAX_LENGTH_PREFIX_BYTES + frame.size();
+    }
+
+    /**
+     * Decodes the messages of a batch and passes them to the handler.
+     *
+     * @return the number of messages
+     * @throws MalformedFrameException if a message is malformed; the preceding ones have already been handled
+     */
+    public static int read(Cbor items, Handler handler) {
+        FrameReader in = new FrameReader(items.bytes(), VERSION);
+        int count = 0;
+        while (in.remaining() > 0) {
+            int end = in.beginSection(in.remaining());
+            int kind = (int) in.readVarintAtMost(MAX_KIND);
+            if (kind == CHUNK) {
+                MessageChunk chunk = readChunk(in);
+                in.endSection(end);
+                handler.onChunk(chunk);
+            } else {
+                readItem(kind, in, end, handler);
+            }
+            count++;
+        }
+        return count;
+    }
+
+    /**
+     * Decodes a message that was reassembled from chunks and passes it to the handler.
+     *
+     * @throws MalformedFrameException if the message is malformed
+     */
+    static void readReassembled(Cbor message, Handler handler) {
+        FrameReader in = new FrameReader(message.bytes(), MAX_KIND);
+        readItem(in.version(), in, message.size(), handler);
+    }
+
+    private static void readItem(int kind, FrameReader in, int end, Handler handler) {
+        switch (kind) {
+            case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY, POLL ->
+                readRequest(in, end, kind, handler);
+            case REPLY -> {
+                StreamItem.Reply reply = new StreamItem.Reply(in.readVarint(), WireFields.readReply(in));
+                in.endSection(end);
+                handler.onReply(reply);
+            }
+            case FLUSH_MARKER -> {
+                StreamItem.FlushMarker flushMarker = new StreamItem.FlushMarker(
+                        WireFields.readName(in), WireFields.readShard(in), in.readVarint(), in.readVarint());
+                in.endSection(end);
+                handler.onFlushMarker(flushMarker);
+            }
+            case RETURNED_TELL -> {
+                StreamItem.ReturnedTell returnedTell = readReturnedTell(in, end);
+                in.endSection(end);
+                handler.onTellReturned(returnedTell);
+            }
+            default -> {
+                in.endSection(end);
+                handler.onUnknownKind();
+            }
+        }
+    }
+
+    private static MessageChunk readChunk(FrameReader in) {
+        int from = (int) in.readVarintAtMost(MAX_MESSAGE_BYTES);
+        int total = (int) in.readVarintAtMost(MAX_MESSAGE_BYTES);
+        MessageChunk chunk = new MessageChunk(from, total, WireFields.readBatchPayload(in));
+        if (chunk.bytes().size() == 0 || chunk.endOffset() > total) {
+            throw new MalformedFrameException("a chunk of " + chunk.bytes().size() + " bytes at offset " + from
+                    + " is invalid for a message of " + total + " bytes");
+        }
+        return chunk;
+    }
+
+    private static void readRequest(FrameReader in, int end, int kind, Handler handler) {
+        int shard = WireFields.readShard(in);
+        long epoch = in.readVarint();
+        String entityType = WireFields.readName(in);
+        String entityId = WireFields.readName(in);
+        long correlationId = in.readVarint();
+        EncodedValue request = WireFields.readEncoded(in);
+        DeliveryKey key = readKey(kind, in);
+        String trace = readTrace(in, end);
+        long timeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
+        if (key instanceof IdempotencyKey idempotencyKey && in.hasMoreInSection(end)) {
+            key = idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(in.readBytes(MAX_FINGERPRINT_BYTES)));
+        }
+        in.endSection(end);
+        RequestDelivery delivery = new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace);
+        handler.onRequest(shard, epoch, delivery, correlationId, timeoutMillis);
+    }
+
+    private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end) {
+        String entityType = WireFields.readName(in);
+        String entityId = WireFields.readName(in);
+        String reason = WireFields.readText(in);
+        EncodedValue request = WireFields.readEncoded(in);
+        return new StreamItem.ReturnedTell(
+                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end)), reason);
+    }
+
+    private static int kindOf(StreamItem item) {
+        if (item instanceof StreamItem.Request request) {
+            DeliveryKey key = request.delivery().key();
+            if (key instanceof OutboxMessageKey) {
+                return OUTBOX_MESSAGE;
+            }
+            if (key instanceof WatchKey) {
+                return POLL;
+            }
+            return key instanceof SettlementQueryKey ? SETTLEMENT_QUERY : key == null ? REQUEST : IDEMPOTENT_REQUEST;
+        }
+        if (item instanceof StreamItem.ReturnedTell) {
+            return RETURNED_TELL;
+        }
+        return item instanceof StreamItem.Reply ? REPLY : FLUSH_MARKER;
+    }
+}

@@ -1,0 +1,180 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.threads.EntityThreads;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.remote.AddressUidExtension;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/** Owns all outbound and inbound message streams of one node. Thread safe. */
+public final class StreamTransport implements Extension {
+    /**
+     * The maximum number of nodes with open streams; messages to further nodes are dropped. It also bounds how many
+     * removed nodes are remembered.
+     */
+    static final int MAX_NODES = 1000;
+
+    /**
+     * The dispatcher for streams and shard control messages. The default dispatcher is avoided because applications may
+     * block its threads. A node runs Artery on this dispatcher too, so that passing a frame to it wakes no thread.
+     */
+    public static final String DISPATCHER = "muster.sharding.transport-dispatcher";
+
+    private static final PerSystemExtensionId<StreamTransport> ID = new PerSystemExtensionId<>(StreamTransport::new);
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+
+    private final ExtendedActorSystem system;
+    private final NodeId self;
+    private final ShardingStats counters;
+    private final ProtocolRegistry protocols;
+    private final ExecutionContextExecutor executor;
+    private final Executor replyExecutor;
+    private final ActorRef creditActor;
+    private final AtomicLong lastSession = new AtomicLong();
+    private final Map<NodeId, OutboundStreams> streams = new ConcurrentHashMap<>();
+    /**
+     * A copy-on-write set. It is replaced under this object's lock, which also guards changes to the map of streams.
+     */
+    private volatile Set<NodeId> removedNodes = Set.of();
+
+    private volatile @Nullable TransportHandler handler;
+    private volatile List<ActorRef> inboundStreams = List.of();
+
+    private StreamTransport(ExtendedActorSystem system) {
+        this.system = system;
+        Address address = system.provider().getDefaultAddress();
+        this.self = new NodeId(
+                address.getHost().orElseThrow(),
+                address.getPort().orElseThrow(),
+                AddressUidExtension.get((ActorSystem) system).longAddressUid());
+        this.counters = ShardingStats.of(system);
+        this.protocols = ProtocolRegistry.of(system);
+        this.executor = system.dispatchers().lookup(DISPATCHER);
+        this.replyExecutor = EntityThreads.of(system).executor();
+        this.creditActor = CreditActor.start(system, this);
+        system.scheduler().scheduleWithFixedDelay(TICK_INTERVAL, TICK_INTERVAL, this::tick, executor);
+    }
+
+    /** Returns the transport of an actor system, which must have a remote address. */
+    public static StreamTransport of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Starts the inbound streams. Must be called once, before anything is sent. */
+    public void start(TransportHandler transportHandler) {
+        handler = transportHandler;
+        inboundStreams = IntStream.range(0, OutboundStreams.PER_NODE)
+                .mapToObj(stream -> InboundStreamActor.start(
+                        system, this, new InboundStreamActor.Binding(stream, transportHandler)))
+                .toList();
+    }
+
+    public NodeId self() {
+        return self;
+    }
+
+    /** Returns the streams to another node. If the node was removed, they are closed and drop everything. */
+    public OutboundStreams streamsTo(NodeId node) {
+        OutboundStreams nodeStreams = streams.get(node);
+        return nodeStreams == null ? openStreams(node) : nodeStreams;
+    }
+
+    /** Closes the streams to a removed node. Queued messages are dropped, and the asks sent to it fail. */
+    public void onNodeRemoved(NodeId node) {
+        OutboundStreams nodeStreams;
+        synchronized (this) {
+            Set<NodeId> updated = new LinkedHashSet<>(removedNodes);
+            updated.add(node);
+            if (updated.size() > MAX_NODES) {
+                updated.remove(updated.iterator().next());
+            }
+            removedNodes = updated;
+            nodeStreams = streams.remove(node);
+        }
+        if (nodeStreams != null) {
+            nodeStreams.close();
+        }
+        inboundStreams.forEach(stream -> stream.tell(new InboundStreamActor.NodeRemoved(node), ActorRef.noSender()));
+    }
+
+    boolean isRemoved(NodeId node) {
+        return removedNodes.contains(node);
+    }
+
+    void onCredit(StreamCredit credit) {
+        OutboundStreams nodeStreams = streams.get(credit.from());
+        if (nodeStreams == null || credit.toUid() != self.uid()) {
+            counters.strayBatches.increment();
+        } else {
+            nodeStreams.streamAt(credit.stream()).onCredit(credit.session(), credit.acknowledged());
+        }
+    }
+
+    ActorRef inboundStreamOf(NodeId node, int stream) {
+        Address selfAddress = system.provider().getDefaultAddress();
+        Address address = Address.apply(selfAddress.protocol(), selfAddress.system(), node.host(), node.port());
+        return system.provider().resolveActorRef(address + "/system/" + InboundStreamActor.nameOf(stream));
+    }
+
+    ActorRef creditActor() {
+        return creditActor;
+    }
+
+    public Executor executor() {
+        return executor;
+    }
+
+    /** Returns the executor that completes asks. It is the entity pool, because the callers' callbacks may block. */
+    Executor replyExecutor() {
+        return replyExecutor;
+    }
+
+    ShardingStats counters() {
+        return counters;
+    }
+
+    TransportHandler handler() {
+        TransportHandler started = handler;
+        if (started == null) {
+            throw new IllegalStateException("The stream transport of this node has not been started");
+        }
+        return started;
+    }
+
+    ProtocolRegistry protocols() {
+        return protocols;
+    }
+
+    private synchronized OutboundStreams openStreams(NodeId node) {
+        if (removedNodes.contains(node) || streams.size() >= MAX_NODES) {
+            OutboundStreams closed = new OutboundStreams(this, node, lastSession.incrementAndGet());
+            closed.close();
+            return closed;
+        }
+        return streams.computeIfAbsent(
+                node, absent -> new OutboundStreams(this, absent, lastSession.incrementAndGet()));
+    }
+
+    private void tick() {
+        long nowNanos = System.nanoTime();
+        streams.values().forEach(nodeStreams -> nodeStreams.tick(nowNanos));
+    }
+}

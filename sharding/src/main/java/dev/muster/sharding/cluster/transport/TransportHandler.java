@@ -1,0 +1,45 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+
+/**
+ * Connects the transport to the routing layer: it handles the messages from other nodes and reports which features
+ * those nodes support. Each inbound stream calls it with one message at a time. It must not block.
+ */
+public interface TransportHandler {
+    /** Handles an encoded request for an entity type that is registered on this node. */
+    void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery);
+
+    /** Handles a flush marker: the node sends nothing more to the shard on this stream in that ownership epoch. */
+    void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker);
+
+    /** Handles a tell from this node that the receiver cannot execute yet. Called on the reply executor. */
+    void onTellReturned(RequestDelivery delivery, String reason);
+
+    /**
+     * Handles the reply to an ask from this node. Called on the reply executor, sequentially for the replies of one
+     * batch.
+     */
+    void onReply(long correlationId, EncodedReply answer);
+
+    /**
+     * Returns the message size limit that a node advertises. Returns 0 if the node is not yet a member in this node's
+     * view, or runs an earlier release that accepts only single-frame messages. Called from any thread.
+     */
+    int maxMessageBytesOf(NodeId node);
+
+    /** Returns whether a node supports requests with this kind of key. Called from any thread. */
+    boolean supportsKey(NodeId node, DeliveryKey key);
+
+    /**
+     * Returns whether a node understands the {@code NOT_YET} reply status, which the first release does not. Called
+     * from any thread.
+     */
+    boolean supportsNotYetStatus(NodeId node);
+
+    /** Called when a node has been removed, so that the asks sent to it can be failed. */
+    void onNodeRemoved(NodeId node);
+}

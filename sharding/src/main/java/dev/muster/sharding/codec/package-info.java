@@ -1,8 +1,0 @@
-/**
- * Serialization of the values that are sent between nodes or stored: the requests, replies, events and states of the
- * entity types in the protocol table. Values are encoded as CBOR.
- */
-@NullMarked
-package dev.muster.sharding.codec;
-
-import org.jspecify.annotations.NullMarked;

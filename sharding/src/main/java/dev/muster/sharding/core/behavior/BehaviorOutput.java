@@ -1,0 +1,176 @@
+package dev.muster.sharding.core.behavior;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** An action that an {@link EntityBehavior} asks its host to perform. */
+public sealed interface BehaviorOutput {
+    /** Calls the handler's method for this kind of output. */
+    void dispatchTo(Handler handler);
+
+    /** Replies to the current request with a value, which may be null. */
+    record Reply(@Nullable Object value) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onReply(this);
+        }
+    }
+
+    /** Rejects the current request with the reason that the handler gave. */
+    record Reject(String reason) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onReject(this);
+        }
+    }
+
+    /** Adds the current request to a queue, from which the entity replies to it later. */
+    record DeferReply(DeferredReplyQueue replies) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onDeferReply(this);
+        }
+    }
+
+    /**
+     * Reports that user code threw. The host fails the current request and restarts the entity from its stored state.
+     */
+    record Fail(Throwable cause) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onFail(this);
+        }
+    }
+
+    /**
+     * Writes the events atomically. The host must call {@link EntityBehavior#applyPendingEvents} before the write, and
+     * {@link EntityBehavior#onWriteCommitted()} before it passes another input.
+     */
+    record Persist(List<Object> events) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onPersist(this);
+        }
+    }
+
+    /**
+     * Replaces the stored state. The host must call {@link EntityBehavior#onWriteCommitted()} before it passes another
+     * input.
+     */
+    record Save(Object state) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onSave(this);
+        }
+    }
+
+    /**
+     * Writes only delivery state, such as a stored reply. The host must call {@link EntityBehavior#onWriteCommitted()}
+     * before it passes another input.
+     */
+    record StoreDeliveryState() implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onStoreDeliveryState(this);
+        }
+    }
+
+    /**
+     * Erases all stored data of the entity. The host then calls {@link EntityBehavior#onWriteCommitted()} and uses a
+     * new instance for later requests.
+     */
+    record Erase() implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onErase(this);
+        }
+    }
+
+    /** Starts a one-time timer that delivers a request, replacing any timer with the same key. */
+    record Schedule(String key, Duration delay, Object request) implements BehaviorOutput {
+        public Schedule {
+            requireWithin("delay", delay, Duration.ZERO);
+        }
+
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onSchedule(this);
+        }
+    }
+
+    /** Starts a periodic timer that delivers a request, replacing any timer with the same key. */
+    record Repeat(String key, Duration period, Object request) implements BehaviorOutput {
+        public Repeat {
+            requireWithin("period", period, Duration.ofNanos(1));
+        }
+
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onRepeat(this);
+        }
+    }
+
+    /** Cancels the timer with the given key, if there is one. */
+    record Cancel(String key) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onCancel(this);
+        }
+    }
+
+    /**
+     * Starts a pipe. The host calls {@code source} with a sink that passes the result to
+     * {@link EntityBehavior#receivePiped}.
+     */
+    record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onPipe(this);
+        }
+    }
+
+    /** Sends a message that was deferred while the handler ran. */
+    record Send(Runnable message) implements BehaviorOutput {
+        @Override
+        public void dispatchTo(Handler handler) {
+            handler.onSend(this);
+        }
+    }
+
+    private static void requireWithin(String name, Duration value, Duration min) {
+        if (value.compareTo(min) < 0 || value.compareTo(Duration.ofDays(100)) > 0) {
+            throw new IllegalArgumentException(name + " must be positive and at most 100 days, was " + value);
+        }
+    }
+
+    /** A visitor with one method for each kind of output, so that a host that omits one does not compile. */
+    interface Handler {
+        void onReply(Reply output);
+
+        void onReject(Reject output);
+
+        void onDeferReply(DeferReply output);
+
+        void onFail(Fail output);
+
+        void onPersist(Persist output);
+
+        void onSave(Save output);
+
+        void onStoreDeliveryState(StoreDeliveryState output);
+
+        void onErase(Erase output);
+
+        void onSchedule(Schedule output);
+
+        void onRepeat(Repeat output);
+
+        void onCancel(Cancel output);
+
+        void onPipe(Pipe output);
+
+        void onSend(Send output);
+    }
+}

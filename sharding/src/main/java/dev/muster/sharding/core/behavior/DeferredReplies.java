@@ -1,0 +1,102 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the asks without a key whose replies one entity instance has deferred. Those that are still pending when the
+ * instance stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
+ */
+public final class DeferredReplies {
+    private final EntityBehavior behavior;
+    private final Set<DeferredRequest> pending = new LinkedHashSet<>();
+
+    public DeferredReplies(EntityBehavior behavior) {
+        this.behavior = behavior;
+    }
+
+    /** Defers the reply to a request by adding it to a queue. A one-way request needs no reply and is ignored. */
+    public void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType) {
+        if (delivery.replyTo().isOneWay()) {
+            return;
+        }
+        DeferredRequest request = new DeferredRequest(delivery, requestType);
+        pending.add(request);
+        replies.add(request);
+    }
+
+    /**
+     * Returns for a retry the requests that the last handler replied to, because its write was discarded. They have
+     * already left their queue, so nothing else would ever reply to them.
+     */
+    public void returnUnsentReplies() {
+        returnForRetry(
+                pending.stream().filter(request -> request.hasReply).toList(),
+                "cannot yet store the write that its reply depends on");
+    }
+
+    /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
+    public void close() {
+        returnForRetry(List.copyOf(pending), "was stopped before it replied");
+    }
+
+    private void returnForRetry(List<DeferredRequest> requests, String reason) {
+        requests.forEach(pending::remove);
+        for (DeferredRequest request : requests) {
+            RequestDelivery delivery = request.delivery;
+            delivery.replyTo().requestRetry(delivery, delivery.label() + " " + reason);
+        }
+    }
+
+    /**
+     * One deferred request. Its reply is a side effect of the handler that produces it, so it is sent only if that
+     * handler and its write succeed. Otherwise the instance stops and the request is returned for a retry.
+     */
+    private final class DeferredRequest implements DeferredReplyQueue.Caller {
+        private final RequestDelivery delivery;
+        private final Class<?> requestType;
+        /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
+        private boolean hasReply;
+
+        DeferredRequest(RequestDelivery delivery, Class<?> requestType) {
+            this.delivery = delivery;
+            this.requestType = requestType;
+        }
+
+        @Override
+        public void reply(@Nullable Object value) {
+            complete(waiting -> waiting.replyTo().reply(requestType, value));
+        }
+
+        @Override
+        public void reject(String reason) {
+            complete(waiting -> waiting.replyTo().fail(ReplyStatus.REJECTED, reason));
+        }
+
+        @Override
+        public void failOverloaded() {
+            complete(waiting -> waiting.replyTo()
+                    .fail(
+                            ReplyStatus.OVERLOADED,
+                            waiting.label() + " has more than " + DeferredReplyQueue.MAX_WAITING
+                                    + " requests waiting for a deferred reply"));
+        }
+
+        private void complete(Consumer<RequestDelivery> sendReply) {
+            hasReply = true;
+            Runnable sendAction = () -> {
+                if (pending.remove(this)) {
+                    sendReply.accept(delivery);
+                }
+            };
+            if (!behavior.tryDeferSend(sendAction)) {
+                sendAction.run();
+            }
+        }
+    }
+}

@@ -1,0 +1,489 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.core.delivery.DeferredOutboxReply;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.delivery.DeliveryState;
+import dev.muster.sharding.core.delivery.Inbox;
+import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.delivery.Recurrence;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.delivery.ReplyRetention;
+import dev.muster.sharding.core.delivery.RetryState;
+import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.KeyRefusal;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the {@link DeliveryState} of one entity and makes each keyed input take effect exactly once. A keyed input
+ * is a request with an idempotency key, a message from another entity's outbox, the reply to one of this entity's
+ * outbox messages, or a reminder.
+ *
+ * <p>The tracker holds the input that is being handled. When the handler writes, the record that this input is done
+ * goes into the same atomic write as the events or the state, so a duplicate is recognized after any crash.
+ *
+ * <p>Not thread safe: the entity instance owns it.
+ */
+public final class DeliveryTracker {
+    /** How far a caller's clock may be ahead of this node's clock. */
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    /**
+     * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
+     * dies.
+     */
+    public static final long OUTBOX_WAKEUP_MILLIS = 10_000;
+
+    private final TypeProtocol protocol;
+    private final ReplyRetention retention;
+    private final long seed;
+    private @Nullable DeliveryState deliveryState;
+    /**
+     * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
+     * {@link DeferredOutboxReply} or {@link OutgoingMessage}.
+     */
+    private @Nullable Object currentInput;
+
+    /** The changes to the delivery state in the write that is in progress. */
+    private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
+
+    private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
+
+    private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
+
+    /** Signals that nothing may be written, because user code threw or the write exceeds a limit. */
+    public static final class WriteAbortedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Throwable failure;
+
+        public WriteAbortedException(Throwable failure) {
+            super(failure);
+            this.failure = failure;
+        }
+
+        /** Returns the exception that fails the entity. */
+        public Throwable failure() {
+            return failure;
+        }
+    }
+
+    /**
+     * Creates the tracker of one entity instance.
+     *
+     * @param seed a value that differs between instances
+     */
+    public DeliveryTracker(TypeProtocol protocol, ReplyRetention retention, long seed) {
+        this.protocol = protocol;
+        this.retention = protocol.isDurable() ? retention.forDurableEntity() : retention;
+        this.seed = seed;
+    }
+
+    /**
+     * Answers a duplicate with its stored reply, or rejects a request whose key is unusable. Otherwise a keyed request
+     * becomes the current input.
+     *
+     * @return true if the request has been answered, and false if its handler must run
+     */
+    public boolean tryAnswerWithoutHandler(
+            RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
+        currentInput = null;
+        if (delivery.key() instanceof IdempotencyKey key) {
+            return tryAnswerWithoutHandler(key, delivery, request, handlers, nowMillis);
+        }
+        if (delivery.key() instanceof OutboxMessageKey key) {
+            EncodedReply answer = deliveryState == null ? null : deliveryState.findReplyIfDuplicate(key);
+            if (answer == null) {
+                currentInput = new KeyedMessage(key, request.getClass());
+                return false;
+            }
+            delivery.replyTo().replyEncoded(answer);
+            return true;
+        }
+        return false;
+    }
+
+    private boolean tryAnswerWithoutHandler(
+            IdempotencyKey key, RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
+        StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
+        if (storedReply != null) {
+            // A release that changes the components of a plan also changes the fingerprint of a true retry.
+            IdempotencyKey first = key.hasOtherContentThan(storedReply.key()) && handlers.isRepeatedStart(request)
+                    ? key
+                    : storedReply.key();
+            EncodedReply refusal = KeyRefusal.checkReuse(protocol, first, storedReply.requestName(), delivery, request);
+            delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
+        } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
+            // This check precedes the next one, whose rejection would imply that the request has never run.
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label()
+                                    + " has discarded replies that are newer than the first attempt with the idempotency key ["
+                                    + key.text() + "], so it is not known whether this request has run");
+        } else if (key.firstTriedMillis() > nowMillis + MAX_CLOCK_SKEW.toMillis()) {
+            String text = delivery.label() + " received the idempotency key [" + key.text()
+                    + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute";
+            delivery.replyTo().replyEncoded(KeyRefusal.FROM_THE_FUTURE.toReply(text));
+        } else {
+            currentInput = new IdempotentRequest(key, request.getClass());
+            return false;
+        }
+        return true;
+    }
+
+    /** Makes a due reminder the current input, so that the next write removes or reschedules it. */
+    public void beginReminder(Reminder due) {
+        currentInput = due;
+    }
+
+    /** Makes the next write store a reply whose handler has to wait. */
+    public void beginDeferredReply(DeferredOutboxReply deferred) {
+        currentInput = deferred;
+    }
+
+    /**
+     * Makes the reply to an outbox message the current input, so that the next write removes the message from the
+     * outbox.
+     */
+    public void beginReply(OutgoingMessage answered) {
+        currentInput = answered;
+    }
+
+    public void clearCurrentInput() {
+        currentInput = null;
+    }
+
+    /** Returns whether a keyed input is being handled, whose completion must be stored. */
+    public boolean hasCurrentInput() {
+        return currentInput != null;
+    }
+
+    /** Returns the class of the current request if its reply will be stored, and otherwise null. */
+    public @Nullable Class<?> storedReplyRequestType() {
+        if (currentInput instanceof IdempotentRequest idempotent) {
+            return idempotent.request();
+        }
+        return currentInput instanceof KeyedMessage keyedMessage ? keyedMessage.request() : null;
+    }
+
+    /**
+     * Returns whether one of this entity's outbox messages is settled, which means that it will never be sent again.
+     */
+    public boolean isSettled(SettlementQueryKey key) {
+        return deliveryState == null || deliveryState.isMessageSettled(key);
+    }
+
+    /**
+     * Returns the changes to the delivery state for the write that the behavior has started. If the reply is stored,
+     * this also runs the reply function, but only after every check that could still prevent the write.
+     *
+     * @param supportsMessages whether all members can read outbox, inbox and reminder entries, and not only stored
+     *     replies
+     * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
+     * @param trace the trace context to store with new messages and reminders
+     * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
+     * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
+     * @throws ReleaseMismatchException if a member could not read the entries
+     * @throws WriteBlockedException if the outbox is full
+     */
+    public DeliveryRecord prepareWrite(
+            EntityBehavior behavior,
+            Instant now,
+            boolean supportsMessages,
+            boolean isFromCaller,
+            String trace,
+            Runnable applyEvents) {
+        pendingChanges = DeliveryRecord.EMPTY;
+        long nowMillis = now.toEpochMilli();
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (currentInput instanceof Reminder due) {
+            entries.add(nextOccurrence(due, now));
+        } else if (currentInput instanceof OutgoingMessage message) {
+            entries.add(new MessageSettled(message.number()));
+        } else if (currentInput instanceof DeferredOutboxReply deferred) {
+            entries.add(new MessageSettled(deferred.message().number()));
+            entries.add(deferred.toReminder(nowMillis));
+        }
+        behavior.pendingDeliveryEntries().forEach(entry -> entries.add(entry.withTraceContext(trace)));
+        if (!supportsMessages && (!entries.isEmpty() || currentInput instanceof KeyedMessage)) {
+            throw new ReleaseMismatchException(
+                    "a member runs a release that does not support thenSend(...) and reminders");
+        }
+        if (!behavior.pendingDeliveryEntries().isEmpty()) {
+            requireReminderLimit(entries);
+            requireOutboxCapacity(entries, isFromCaller, nowMillis);
+        }
+        applyEvents.run();
+        List<StoredReply> answered = List.of();
+        if (currentInput instanceof IdempotentRequest idempotent) {
+            EncodedReply answer = toStoredReply(idempotent.request(), behavior.computeReplyBeforeWrite());
+            answered = List.of(
+                    new StoredReply(idempotent.key(), WireNames.nameOf(idempotent.request()), nowMillis, answer));
+        } else if (currentInput instanceof KeyedMessage keyedMessage) {
+            EncodedReply answer = toStoredReply(keyedMessage.request(), behavior.computeReplyBeforeWrite());
+            entries.add(
+                    0,
+                    new HandledMessage(
+                            keyedMessage.key().origin(), keyedMessage.key().number(), answer));
+        }
+        if (deliveryState != null || !entries.isEmpty() || !answered.isEmpty()) {
+            getOrCreateState().expireReplies(nowMillis);
+            pendingChanges = supportsMessages
+                    ? getOrCreateState().prepareWrite(entries, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis))
+                    : new DeliveryRecord(0, answered, List.of());
+        }
+        return pendingChanges;
+    }
+
+    /** Adds deferred replies, and the records of the messages that have one, to the prepared write. */
+    public void addToPendingWrite(List<StoredReply> replies, List<DeliveryEntry> messages) {
+        // The current request's reply comes last, so that it is evicted last.
+        List<StoredReply> allReplies = new ArrayList<>(replies);
+        allReplies.addAll(pendingChanges.replies());
+        List<DeliveryEntry> allEntries = new ArrayList<>(pendingChanges.entries());
+        allEntries.addAll(messages);
+        pendingChanges = new DeliveryRecord(0, allReplies, allEntries);
+    }
+
+    /** Returns the changes in the prepared write. */
+    public DeliveryRecord pendingChanges() {
+        return pendingChanges;
+    }
+
+    /**
+     * Returns the entry that reschedules a repeating reminder or removes a one-time reminder. A repetition has no trace
+     * context, because the trace would never end.
+     */
+    private static DeliveryEntry nextOccurrence(Reminder due, Instant now) {
+        if (due.recurrence().isEmpty()) {
+            return new ReminderRemoved(due.name());
+        }
+        Instant before = Instant.ofEpochMilli(due.dueMillis());
+        Instant next = Recurrence.fromStoredText(due.recurrence()).nextAfter(before.isAfter(now) ? before : now);
+        return new Reminder(due.name(), next.toEpochMilli(), due.request(), due.recurrence());
+    }
+
+    private void requireOutboxCapacity(List<DeliveryEntry> entries, boolean isFromCaller, long nowMillis) {
+        List<OutgoingMessage> messages = entries.stream()
+                .filter(OutgoingMessage.class::isInstance)
+                .map(OutgoingMessage.class::cast)
+                .toList();
+        if (messages.size() > Outbox.MAX_MESSAGES) {
+            throw new WriteAbortedException(new IllegalStateException("a write may send at most " + Outbox.MAX_MESSAGES
+                    + " messages, not " + messages.size() + "; send the rest with later writes"));
+        }
+        Outbox outbox = outbox();
+        // Handling a reply is what frees space in the outbox, so a reply handler never waits for space.
+        if (outbox == null
+                || messages.isEmpty()
+                || currentInput instanceof OutgoingMessage
+                || outbox.hasRoomFor(messages)) {
+            return;
+        }
+        if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
+            throw new WriteBlockedException(
+                    "its outbox has " + outbox.unansweredCount() + " unanswered messages",
+                    false,
+                    () -> outbox.hasRoomFor(messages));
+        }
+        outbox.recordOverflow(nowMillis);
+    }
+
+    private void requireReminderLimit(List<DeliveryEntry> entries) {
+        Reminders reminders = Objects.requireNonNullElseGet(reminders(), Reminders::new);
+        if (reminders.sizeAfter(entries) > Math.max(Reminders.MAX_REMINDERS, reminders.size())) {
+            throw new WriteAbortedException(new IllegalStateException("an entity may have at most "
+                    + Reminders.MAX_REMINDERS + " reminders; use the same name for reminders that replace each other"));
+        }
+    }
+
+    /**
+     * Checks that no stored message is in flight, other than the one being handled. An erased entity could neither send
+     * its messages nor recognize duplicates.
+     *
+     * @throws WriteBlockedException if one is
+     */
+    public void requireErasable() {
+        DeliveryState current = deliveryState;
+        String obstacle = current == null ? null : current.checkErasureBlocker(currentOutboxNumber());
+        if (current != null && obstacle != null) {
+            throw new WriteBlockedException(obstacle, true, () -> current.checkErasureBlocker() == null);
+        }
+    }
+
+    /**
+     * Returns whether the erasure requested by the current message is deadlocked, because it waits for itself through
+     * other entities.
+     */
+    public boolean isInErasureCycle() {
+        Outbox outbox = outbox();
+        return outbox != null && outbox.isInErasureCycle(currentOutboxNumber());
+    }
+
+    /**
+     * Returns the outbox number of the current input if it is a message from this entity to itself or the reply to an
+     * outbox message, and otherwise 0.
+     */
+    private long currentOutboxNumber() {
+        Outbox outbox = outbox();
+        if (currentInput instanceof KeyedMessage keyedMessage
+                && outbox != null
+                && keyedMessage.key().origin().generation() == outbox.generationId()) {
+            return keyedMessage.key().number();
+        }
+        return currentInput instanceof OutgoingMessage message ? message.number() : 0;
+    }
+
+    private EncodedReply toStoredReply(Class<?> request, BehaviorOutput output) {
+        if (output instanceof BehaviorOutput.Reject reject) {
+            return EncodedReply.failure(ReplyStatus.REJECTED, reject.reason());
+        }
+        if (output instanceof BehaviorOutput.Reply reply) {
+            return EncodedReply.success(protocol.encodeStoredReply(request, reply.value()));
+        }
+        if (output instanceof BehaviorOutput.Fail fail) {
+            throw new WriteAbortedException(fail.cause());
+        }
+        throw new AssertionError("expected a reply, a rejection or a failure, was " + output);
+    }
+
+    /**
+     * Returns the earliest time at which the messages and reminders in the pending write require the entity to be
+     * active, or {@link WakeupSchedule#NEVER} if there are none.
+     */
+    public long pendingWriteWakeupMillis(long nowMillis) {
+        long wakeMillis = WakeupSchedule.NEVER;
+        for (DeliveryEntry entry : pendingChanges.entries()) {
+            if (entry instanceof OutgoingMessage) {
+                wakeMillis = Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS);
+            } else if (entry instanceof Reminder reminder) {
+                wakeMillis = Math.min(wakeMillis, reminder.dueMillis());
+            }
+        }
+        return wakeMillis;
+    }
+
+    /**
+     * Returns the earliest time at which the committed messages and reminders require the entity to be active, or
+     * {@link WakeupSchedule#NEVER} if there are none.
+     */
+    public long nextWakeupMillis(long nowMillis, long nowNanos) {
+        Reminders reminders = reminders();
+        Outbox outbox = outbox();
+        long wakeMillis = reminders == null ? WakeupSchedule.NEVER : reminders.nextAttemptMillis();
+        if (outbox == null || outbox.size() == 0) {
+            return wakeMillis;
+        }
+        long backoffNanos = outbox.nanosUntilNextRetry(nowNanos);
+        long backoffMillis = backoffNanos == Long.MAX_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(backoffNanos);
+        return Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS + backoffMillis);
+    }
+
+    /** Applies the changes from {@link #prepareWrite} after the write has committed. */
+    public void onWriteCommitted() {
+        if (!pendingChanges.isEmpty()) {
+            getOrCreateState().onWriteStored(pendingChanges);
+            pendingChanges = DeliveryRecord.EMPTY;
+        }
+    }
+
+    /** Applies delivery state that was read from the store. */
+    public void restore(DeliveryRecord stored) {
+        if (!stored.isEmpty()) {
+            getOrCreateState().apply(stored);
+        }
+    }
+
+    /**
+     * Records that an earlier entity with this ID was erased. A message sent before now may already have been handled
+     * by that entity, so its sender must confirm it before it is handled.
+     */
+    public void startNewGeneration(Instant now) {
+        long micros = TimeUnit.MILLISECONDS.toMicros(now.plus(MAX_CLOCK_SKEW).toEpochMilli());
+        restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
+    }
+
+    private DeliveryState getOrCreateState() {
+        if (deliveryState == null) {
+            deliveryState = new DeliveryState(retention, seed);
+        }
+        return deliveryState;
+    }
+
+    /** Drops the delivery state, because it was erased or is about to be read again. */
+    public void clear() {
+        deliveryState = null;
+    }
+
+    /** Returns the outbox, or null if the entity has never had an outgoing message. */
+    public @Nullable Outbox outbox() {
+        return deliveryState == null ? null : deliveryState.outbox();
+    }
+
+    /** Returns the record of handled incoming messages, or null if there has never been one. */
+    public @Nullable Inbox inbox() {
+        return deliveryState == null ? null : deliveryState.inbox();
+    }
+
+    /** Returns the stored reminders, or null if the entity has never had any. */
+    public @Nullable Reminders reminders() {
+        return deliveryState == null ? null : deliveryState.reminders();
+    }
+
+    /** Returns the delivery progress and backoff to hand to the next instance, or null if there is none. */
+    public @Nullable RetryState retryState() {
+        RetryState state = deliveryState == null ? null : deliveryState.retryState();
+        return state == null || state.isEmpty() ? null : state;
+    }
+
+    /** Applies the retry state of the previous instance, after recovery. */
+    public void restoreRetryState(@Nullable RetryState previous) {
+        if (deliveryState != null && previous != null) {
+            deliveryState.restoreRetryState(previous);
+        }
+    }
+
+    /** Returns the number of entries that a snapshot of the delivery state would contain. */
+    public int size() {
+        return deliveryState == null ? 0 : deliveryState.entryCount();
+    }
+
+    /** Returns the whole committed delivery state, to be stored with a state or a snapshot. */
+    public DeliveryRecord snapshot() {
+        return deliveryState == null ? DeliveryRecord.EMPTY : deliveryState.toFullRecord();
+    }
+
+    /** Returns the whole delivery state as it will be after the pending write commits. */
+    public DeliveryRecord snapshotAfterPendingWrite() {
+        if (pendingChanges.isEmpty()) {
+            return snapshot();
+        }
+        DeliveryState next = new DeliveryState(retention, seed);
+        next.apply(snapshot());
+        next.apply(pendingChanges);
+        return next.toFullRecord();
+    }
+}

@@ -1,0 +1,582 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.threads.Drainable;
+import dev.muster.sharding.foundation.watch.UpdateLog;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state machine of one entity instance: its handlers, its state and the write in progress. Each input method runs
+ * user code and returns a list of {@link BehaviorOutput}s, which the host performs.
+ *
+ * <pre>
+ *   DECLARING --open(id)--&gt; READY --Persist, Save or Forget--&gt; WRITING --onWriteCommitted()--&gt; READY
+ *                             |                                   \--discardPendingWrite()--&gt; READY
+ *                             \--Fail--&gt; FAILED: the host creates a new behavior and recovers it
+ * </pre>
+ *
+ * <p>The next state is computed before the write, so an event that cannot be applied is never stored. A handler's side
+ * effects (messages, timers and pipes) are released only after its write has committed. A handler that throws, or whose
+ * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects new requests;
+ * see {@link #overloadReason}.
+ *
+ * <p>Not thread safe, except where a method documents it. The entity instance owns this object.
+ */
+@Pure
+public final class EntityBehavior {
+    /**
+     * The number of pending pipes at which the entity is overloaded. A pipe is pending from its start until its result
+     * is handled.
+     */
+    public static final int MAX_PENDING_PIPES = 1000;
+
+    private final Runnable onActivate;
+    private final Runnable onPassivate;
+    private final HandlerRegistry handlers;
+    private final SideEffectCollector sideEffects = new SideEffectCollector();
+
+    private @Nullable BiFunction<Object, Object, Object> applyEvent;
+    private @Nullable Object state;
+    private @Nullable String id;
+    private @Nullable EntityEnvironment environment;
+    private @Nullable PendingWrite pendingWrite;
+    private @Nullable Instant frozenNow;
+    private int pendingPipes;
+    private @Nullable Drainable drainable;
+
+    public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
+        this.handlers = new HandlerRegistry(typeName);
+        this.onActivate = onActivate;
+        this.onPassivate = onPassivate;
+    }
+
+    /** Sets the initial state of a durable-state entity, which stores its whole state on each write. */
+    public void initDurableState(Object initial) {
+        state = initial;
+    }
+
+    /** Sets the initial state and the event handler of an event-sourced entity. */
+    public void initEventSourced(Object initial, BiFunction<Object, Object, Object> eventHandler) {
+        state = initial;
+        applyEvent = eventHandler;
+    }
+
+    public void setDrainable(Drainable entity) {
+        drainable = entity;
+    }
+
+    /** See {@link Drainable#drain}. Other entities have no background work. */
+    public boolean drain() {
+        return drainable == null || drainable.drain();
+    }
+
+    /** See {@link Drainable#onStopped}. */
+    public void onStopped() {
+        if (drainable != null) {
+            drainable.onStopped();
+        }
+    }
+
+    public HandlerRegistry handlers() {
+        return handlers;
+    }
+
+    public SideEffectCollector sideEffects() {
+        return sideEffects;
+    }
+
+    /** See {@link HandlerRegistry#upcasts}. */
+    public UpcastRegistry upcasts() {
+        return handlers.upcasts();
+    }
+
+    /** Returns the request classes that have a handler, in declaration order. */
+    public Set<Class<?>> handledRequestTypes() {
+        return handlers.handledRequestTypes();
+    }
+
+    /**
+     * Ends the construction phase by assigning the entity ID and the environment. From now on the instance can handle
+     * requests.
+     */
+    public void open(String entityId, EntityEnvironment currentEnvironment) {
+        id = entityId;
+        environment = currentEnvironment;
+        handlers.markConstructed();
+    }
+
+    /**
+     * Returns a reference to this or another entity. Messages that a handler sends through it wait for the handler's
+     * write.
+     */
+    public <T extends Entity<T>> EntityRef<T> reference(Class<T> type, String entityId) {
+        if (environment == null) {
+            throw calledInConstructorError("entity(...)");
+        }
+        return environment.entityRef(type, entityId, this);
+    }
+
+    /** Returns the host's wall-clock time, which is simulated in tests. */
+    public Instant now() {
+        if (environment == null) {
+            throw calledInConstructorError("now()");
+        }
+        Instant frozen = frozenNow;
+        return frozen == null ? environment.now() : frozen;
+    }
+
+    /** Runs an action during which {@link #now} does not advance. */
+    public void runWithFrozenClock(Runnable action) {
+        frozenNow = now();
+        try {
+            action.run();
+        } finally {
+            frozenNow = null;
+        }
+    }
+
+    /** Returns the node's registry of stuck workflows. */
+    public StuckWorkflows stuckWorkflows() {
+        return environment().stuckWorkflows();
+    }
+
+    public EntityEnvironment environment() {
+        return Objects.requireNonNull(environment);
+    }
+
+    public String id() {
+        if (id == null) {
+            throw calledInConstructorError("id()");
+        }
+        return id;
+    }
+
+    /** Returns the last committed state. */
+    public Object state() {
+        if (id == null) {
+            throw calledInConstructorError("state()");
+        }
+        if (state == null) {
+            throw new IllegalStateException(
+                    handlers.typeName() + " has no state because it is not a persistent entity");
+        }
+        return state;
+    }
+
+    /** Replaces the current state with a stored state or snapshot during recovery. */
+    public void restoreState(Object snapshot) {
+        state = snapshot;
+    }
+
+    /** Applies a stored event to the state during recovery. */
+    public void replayEvent(Object event) {
+        state = stateAfterEvent(state(), event);
+    }
+
+    /** Runs the entity's {@code onActivate} callback after recovery. */
+    public List<BehaviorOutput> activate() {
+        return runUserCode(() -> {
+            onActivate.run();
+            return List.of();
+        });
+    }
+
+    /**
+     * Runs the entity's {@code onPassivate} callback. Only messages and a failure are returned; timers and pipes that
+     * it starts are dropped.
+     */
+    public List<BehaviorOutput> passivate() {
+        sideEffects.clearCurrentRequest();
+        return runUserCode(() -> {
+            onPassivate.run();
+            sideEffects.retainOnlySends();
+            return List.of();
+        });
+    }
+
+    /**
+     * Returns the error text if too many pipes are pending to accept another request, or null if the entity has
+     * capacity.
+     */
+    public @Nullable String overloadReason() {
+        return pendingPipes < MAX_PENDING_PIPES
+                ? null
+                : handlers.typeName() + " [" + id + "] has " + pendingPipes + " pending pipes";
+    }
+
+    /**
+     * Returns whether a pipe is pending, whose result would be lost by passivation. Thread safe; the result may be
+     * stale.
+     */
+    public boolean hasPendingPipes() {
+        return pendingPipes > 0;
+    }
+
+    /** Runs the handler of a request that has no idempotency key, and returns its outputs. */
+    public List<BehaviorOutput> receive(Object request) {
+        return commitIfEmpty(runUserCode(() -> interpret(runHandler(request))));
+    }
+
+    /**
+     * Runs the handler of a watched query, and returns its reply, rejection or failure. If the handler asks for
+     * anything else, that is discarded and the query is rejected.
+     */
+    public BehaviorOutput evaluateQuery(Object request) {
+        List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));
+        BehaviorOutput last = outputs.get(outputs.size() - 1);
+        String problem = null;
+        if (pendingWrite != null) {
+            discardPendingWrite();
+            problem = "would write";
+        } else if (outputs.size() > 1) {
+            pendingPipes -= PendingWrite.countPipes(outputs);
+            problem = "would send a message, or start a timer or a pipe";
+        } else if (last instanceof BehaviorOutput.DeferReply) {
+            problem = "would defer its reply";
+        } else if (last instanceof BehaviorOutput.Reply reply && reply.value() == null) {
+            problem = "replied with null, which a subscriber cannot receive; reply with an Optional";
+        }
+        return problem == null ? last : rejectQuery(request, problem);
+    }
+
+    /** Returns the rejection of a request that is not fit to be watched. */
+    public BehaviorOutput rejectQuery(Object request, String problem) {
+        return new BehaviorOutput.Reject(WireNames.displayName(request.getClass()) + " cannot be watched, because "
+                + handlers.typeName() + " [" + id + "] " + problem + ". Nothing was done");
+    }
+
+    /** Returns the log of a topic, or null for any other entity. */
+    public @Nullable UpdateLog topicLog() {
+        return state instanceof UpdateLog log ? log : null;
+    }
+
+    /**
+     * Runs the handler of a request whose reply must be stored in the same write as its effects, even if there are no
+     * events. See {@link #computeReplyBeforeWrite}.
+     */
+    public List<BehaviorOutput> receiveIdempotent(Object request) {
+        return runUserCode(() -> interpretIdempotent(runHandler(request)));
+    }
+
+    /**
+     * Like {@link #receiveIdempotent}, for an input that has no caller, such as a reminder. An effect that defers the
+     * reply is treated as done.
+     */
+    public List<BehaviorOutput> receiveWithoutCaller(Object request) {
+        return runUserCode(() -> interpretWithoutCaller(runHandler(request)));
+    }
+
+    private List<BehaviorOutput> interpretWithoutCaller(Effect<?> handlerEffect) {
+        return interpretIdempotent(handlerEffect instanceof Effect.Later<?> ? new Effect.Done() : handlerEffect);
+    }
+
+    private List<BehaviorOutput> interpretIdempotent(Effect<?> handlerEffect) {
+        List<BehaviorOutput> effects = interpret(handlerEffect);
+        BehaviorOutput effect = effects.get(0);
+        if (effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject) {
+            pendingWrite = PendingWrite.of(state(), null)
+                    .withPrecomputedReply(effect)
+                    .withDeliveryEntries(handlers.entriesForStoredReply());
+            return List.of(new BehaviorOutput.StoreDeliveryState());
+        }
+        return effects;
+    }
+
+    /**
+     * Runs the handler for the reply to one of this entity's outbox messages. Returns null if no handler is registered.
+     *
+     * @param tag the tag of the message; may be empty
+     * @throws ReleaseMismatchException if this release does not recognize the tag
+     */
+    public @Nullable List<BehaviorOutput> receiveReply(String tag, Object message, @Nullable Object reply) {
+        return runResponseHandler(message, handlers.findReplyHandler(tag, message, reply));
+    }
+
+    /**
+     * Runs the handler for the rejection of one of this entity's outbox messages. Returns null if no handler is
+     * registered.
+     */
+    public @Nullable List<BehaviorOutput> receiveRejection(String tag, Object message, String reason) {
+        return runResponseHandler(message, handlers.findRejectionHandler(tag, message, reason));
+    }
+
+    private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {
+        return handler == null
+                ? null
+                : runUserCode(
+                        () -> interpretWithoutCaller(sideEffects.runHandler(handlers.typeName(), message, handler)));
+    }
+
+    /** Starts a write that contains only the changes to the delivery state since the last write. */
+    public List<BehaviorOutput> storeDeliveryState() {
+        return runUserCode(() -> interpretIdempotent(new Effect.Done()));
+    }
+
+    /** Returns the outbox messages and reminder changes that the handler attached to the pending write. */
+    public List<DeliveryEntry> pendingDeliveryEntries() {
+        return pendingWrite == null ? List.of() : pendingWrite.deliveryEntries();
+    }
+
+    /** Returns whether the pending write or erasure has {@code thenRun} actions. */
+    public boolean hasAfterCommitActions() {
+        return !requirePendingWrite().afterCommitActions().isEmpty();
+    }
+
+    /**
+     * Computes the reply before the write, so that both can be stored together. The reply function sees the new state,
+     * as it would after the commit. If the result is a failure, the host must not write.
+     */
+    public BehaviorOutput computeReplyBeforeWrite() {
+        Object committed = state;
+        state = requirePendingWrite().nextState();
+        try {
+            return runUserCode(() -> {
+                        BehaviorOutput replyOutput = requirePendingWrite().computeReply();
+                        pendingWrite = requirePendingWrite().withPrecomputedReply(replyOutput);
+                        return List.of(replyOutput);
+                    })
+                    .get(0);
+        } finally {
+            state = committed;
+        }
+    }
+
+    /** Runs the handler for the request that a completed pipe produced. */
+    public List<BehaviorOutput> receivePiped(Supplier<Object> request) {
+        sideEffects.clearCurrentRequest();
+        pendingPipes = Math.max(0, pendingPipes - 1); // a pipe started by an earlier instance may complete here
+        return commitIfEmpty(runUserCode(() -> interpret(
+                runHandler(Objects.requireNonNull(request.get(), "a pipe must produce a request, produced null")))));
+    }
+
+    /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */
+    private List<BehaviorOutput> commitIfEmpty(List<BehaviorOutput> outputs) {
+        boolean isEmpty = pendingWrite != null
+                && pendingWrite.deliveryEntries().isEmpty()
+                && outputs.get(0) instanceof BehaviorOutput.StoreDeliveryState;
+        return isEmpty ? onWriteCommitted() : outputs;
+    }
+
+    /** Rejects the current request without running its handler, and stores the rejection as its reply. */
+    public List<BehaviorOutput> rejectIdempotent(String reason) {
+        return runUserCode(() -> interpretIdempotent(new Effect.Reject<>(reason)));
+    }
+
+    /**
+     * Completes the write or the erasure that has been committed. Returns what the handler, the reply function and the
+     * {@code thenRun} actions requested, then the reply, then the failure of an action if one threw.
+     */
+    public List<BehaviorOutput> onWriteCommitted() {
+        PendingWrite committedWrite = requirePendingWrite();
+        state = committedWrite.nextState();
+        pendingWrite = null;
+        List<BehaviorOutput> replyOutputs = runUserCode(() -> List.of(committedWrite.computeReply()));
+        if (committedWrite.sideEffects().isEmpty()
+                && committedWrite.afterCommitActions().isEmpty()) {
+            return replyOutputs;
+        }
+        List<BehaviorOutput> outputs = new ArrayList<>(committedWrite.sideEffects());
+        outputs.addAll(replyOutputs);
+        BehaviorOutput replyOutput = outputs.remove(outputs.size() - 1);
+        List<BehaviorOutput> failures = new ArrayList<>();
+        for (Consumer<? super Object> action : committedWrite.afterCommitActions()) {
+            runUserCode(() -> {
+                        action.accept(committedWrite.nextState());
+                        return List.of();
+                    })
+                    .forEach(output -> (output instanceof BehaviorOutput.Fail ? failures : outputs).add(output));
+        }
+        outputs.add(replyOutput);
+        outputs.addAll(failures);
+        return outputs;
+    }
+
+    private PendingWrite requirePendingWrite() {
+        if (pendingWrite == null) {
+            throw new AssertionError(handlers.typeName() + " [" + id + "] has no pending write");
+        }
+        return pendingWrite;
+    }
+
+    /**
+     * Discards the pending write and its side effects because it cannot be stored yet. The host must restore a state
+     * that was changed in place before it passes the next request.
+     */
+    public void discardPendingWrite() {
+        if (pendingWrite != null) {
+            pendingPipes -= PendingWrite.countPipes(pendingWrite.sideEffects());
+            pendingWrite = null;
+        }
+    }
+
+    /**
+     * Computes the next state of a {@link BehaviorOutput.Persist}. The host calls this once, after it has encoded the
+     * events and has found that it can store them, because {@code apply} may change the state in place.
+     *
+     * @param events the events as they will be read back, which may be in an older schema during a rollout
+     * @return what {@code apply} threw, in which case the host must not write; otherwise null
+     */
+    public @Nullable Throwable applyPendingEvents(List<Object> events) {
+        List<BehaviorOutput> failures = runUserCode(() -> {
+            replacePendingState(stateAfterEvents(events));
+            return List.of();
+        });
+        return failures.isEmpty() ? null : ((BehaviorOutput.Fail) failures.get(0)).cause();
+    }
+
+    /** Replaces the next state with the state as it will be read back from the store. */
+    public void replacePendingState(Object next) {
+        pendingWrite = requirePendingWrite().withNextState(next);
+    }
+
+    /** Counts a pipe as pending again, because handling its result was postponed and will be retried. */
+    public void markPipePendingAgain() {
+        pendingPipes++;
+    }
+
+    /**
+     * Defers a send if the calling thread is running this entity's code. A deferred message is sent after the handler's
+     * write commits, or never. Thread safe.
+     *
+     * @return false if the caller is any other code, which may send the message immediately
+     */
+    public boolean tryDeferSend(Runnable sendAction) {
+        EntityEnvironment currentEnvironment = environment;
+        return currentEnvironment != null && sideEffects.tryDeferSend(sendAction, currentEnvironment.currentThread());
+    }
+
+    /**
+     * Sends a deferred message immediately because the caller is about to block on its reply. Handlers should not
+     * block, but one that does would otherwise wait forever for a message that was never sent. Thread safe.
+     */
+    public void sendNowIfDeferred(Runnable sendAction) {
+        EntityEnvironment currentEnvironment = environment;
+        if (currentEnvironment != null
+                && sideEffects.removeDeferredSend(sendAction, currentEnvironment.currentThread())) {
+            sendAction.run();
+        }
+    }
+
+    private Effect<?> runHandler(Object request) {
+        return sideEffects.runHandler(handlers.typeName(), request, () -> handlers.invokeHandler(request));
+    }
+
+    @SuppressWarnings(
+            "unchecked") // only persist(V...), save(S) and forget() of an entity with state S create these effects
+    private List<BehaviorOutput> interpret(Effect<?> effect) {
+        if (effect instanceof Effect.Reply<?> reply) {
+            return List.of(new BehaviorOutput.Reply(reply.value()));
+        }
+        if (effect instanceof Effect.Reject<?> reject) {
+            return List.of(
+                    new BehaviorOutput.Reject(Objects.requireNonNullElse(reject.reason(), "no reason was given")));
+        }
+        if (effect instanceof Effect.Done) {
+            return List.of(new BehaviorOutput.Reply(null));
+        }
+        DeferredReplyQueue later = sideEffects.deferredReplyQueue();
+        if (effect instanceof Effect.Later<?> && later != null) {
+            return List.of(new BehaviorOutput.DeferReply(later));
+        }
+        if (effect instanceof Effect.Write<?, ?> write) {
+            return beginPersist((Effect.Write<Object, ?>) write);
+        }
+        if (effect instanceof Effect.Save<?, ?> save) {
+            pendingWrite = PendingWrite.of(save.next(), (Function<Object, ?>) save.reply());
+            return List.of(new BehaviorOutput.Save(save.next()));
+        }
+        if (effect instanceof Effect.Forget<?, ?> forget) {
+            pendingWrite = PendingWrite.of(state(), (Function<Object, ?>) forget.reply());
+            return List.of(new BehaviorOutput.Erase());
+        }
+        throw new IllegalStateException(
+                "a handler of " + handlers.typeName() + " returned " + effect + " instead of an effect");
+    }
+
+    private List<BehaviorOutput> beginPersist(Effect.Write<Object, ?> write) {
+        PendingWrite next = PendingWrite.of(state(), write.reply());
+        if (write.events().isEmpty()
+                && sideEffects.attachedEntries().isEmpty()
+                && next.afterCommitActions().isEmpty()) {
+            return List.of(next.computeReply());
+        }
+        pendingWrite = next;
+        return List.of(
+                write.events().isEmpty()
+                        ? new BehaviorOutput.StoreDeliveryState()
+                        : new BehaviorOutput.Persist(write.events()));
+    }
+
+    private Object stateAfterEvents(List<Object> events) {
+        Object next = state();
+        for (Object event : events) {
+            next = stateAfterEvent(next, event);
+        }
+        return next;
+    }
+
+    private Object stateAfterEvent(Object before, Object event) {
+        if (applyEvent == null) {
+            throw new IllegalStateException(
+                    handlers.typeName() + " has no state because it is not a persistent entity");
+        }
+        Object after = applyEvent.apply(before, event);
+        if (after == null) {
+            throw new IllegalStateException("apply of " + handlers.typeName() + " must not return null, did for "
+                    + event.getClass().getSimpleName());
+        }
+        return after;
+    }
+
+    /**
+     * Runs user code and returns its side effects followed by its own outputs. If the code starts a write, the side
+     * effects are attached to that write and are not returned. If the code throws, the only output is the failure.
+     */
+    private List<BehaviorOutput> runUserCode(Supplier<List<BehaviorOutput>> userCode) {
+        sideEffects.beginUserCode(Objects.requireNonNull(environment).currentThread());
+        try {
+            List<BehaviorOutput> effects = userCode.get();
+            if (!sideEffects.attachedEntries().isEmpty() && pendingWrite != null) {
+                pendingWrite = pendingWrite.withDeliveryEntries(sideEffects.attachedEntries());
+            }
+            List<BehaviorOutput> outputs = sideEffects.drainOutputs();
+            if (outputs == null) {
+                return effects;
+            }
+            pendingPipes += PendingWrite.countPipes(outputs);
+            if (pendingWrite != null) {
+                pendingWrite = pendingWrite.withSideEffects(outputs);
+                return effects;
+            }
+            outputs.addAll(effects);
+            return outputs;
+        } catch (Throwable failure) { // User code may throw anything.
+            pendingWrite = null;
+            return List.of(new BehaviorOutput.Fail(failure));
+        } finally {
+            sideEffects.endUserCode();
+        }
+    }
+
+    private IllegalStateException calledInConstructorError(String method) {
+        return new IllegalStateException(method + " of " + handlers.typeName()
+                + " must not be called in the constructor, because the entity is not initialized yet; call it "
+                + "in a handler");
+    }
+}

@@ -1,0 +1,86 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.watch.EventHistory;
+import java.time.Instant;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The services that an entity gets from its host, such as references to other entities and the clock. A node and the
+ * test kit each implement it.
+ */
+public interface EntityEnvironment {
+    /**
+     * Returns a reference to an entity. Messages sent through it are deferred while a handler of {@code sender} runs.
+     *
+     * @throws IllegalArgumentException if the type is unknown or the ID is invalid
+     */
+    <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender);
+
+    /** Returns the wall-clock time. */
+    Instant now();
+
+    /** Returns the registry of stuck workflows. */
+    default StuckWorkflows stuckWorkflows() {
+        return new StuckWorkflows();
+    }
+
+    /** Returns the source of stored events for followers that are behind. */
+    default EventHistory eventHistory() {
+        return EventHistory.NONE;
+    }
+
+    /**
+     * Returns an object that identifies the calling thread. It is used to detect whether a call comes from the entity's
+     * own handler.
+     */
+    Object currentThread();
+
+    /**
+     * Passes the outcome of a workflow's call to an external service on to {@code receiver}. A simulation may delay it,
+     * or replace a success with a failure, as when a response is lost.
+     *
+     * @param step the name of the step that made the call
+     */
+    default void deliverCallOutcome(
+            EntityName workflow,
+            String step,
+            @Nullable Object value,
+            @Nullable Throwable failure,
+            BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
+        receiver.accept(value, failure);
+    }
+
+    /**
+     * Reports that the entity's code has thrown or that the entity could not start, before it restarts. A node only
+     * logs this, but a test kit throws it.
+     *
+     * @param caller receives the failure as its reply; is one-way if nobody waits for one
+     */
+    default void onEntityFailed(Throwable cause, ReplyTo caller) {}
+
+    /**
+     * Returns whether an erasure, and a request that needs room in the outbox, wait for messages in flight. If not, the
+     * erasure proceeds and the request fails.
+     */
+    default boolean waitsForOutbox() {
+        return true;
+    }
+
+    /**
+     * Is called with a handler's effect before it is encoded. An exception fails the handler, and nothing is stored.
+     */
+    default void checkEffect(BehaviorOutput effect) {}
+
+    /**
+     * Offers the mailbox message of a completed pipe to the host, and returns whether the host has taken it over.
+     * Otherwise it goes to the activation that started the pipe. Thread safe.
+     */
+    default boolean tryRedirectPipeResult(Object message) {
+        return false;
+    }
+}

@@ -1,0 +1,214 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The handlers and upcasts that the constructor of one entity instance registers. Registration is closed when the
+ * constructor ends.
+ */
+public final class HandlerRegistry {
+    private final String typeName;
+    /**
+     * Alternating request classes and their handlers. A flat array is smaller than a map, and every active entity has
+     * one.
+     */
+    private Object[] typesAndHandlers = {};
+    /** The handlers for replies to and rejections of outbox messages. Null for most entities. */
+    private @Nullable ResponseHandlers responseHandlers;
+    /** Null after construction, because stored data is decoded with the upcasts of another instance. */
+    private @Nullable UpcastRegistry upcasts;
+
+    private boolean isConstructed;
+
+    private static final class ResponseHandlers {
+        private final Map<Class<?>, BiFunction<Object, @Nullable Object, Effect<?>>> replies = new HashMap<>();
+        private final Map<Class<?>, BiFunction<Object, String, Effect<?>>> rejections = new HashMap<>();
+        private @Nullable TaggedReplyHandler tagged;
+    }
+
+    HandlerRegistry(String typeName) {
+        this.typeName = typeName;
+    }
+
+    /** Returns the entity type's name. It is stored only here, to save a field in every active entity. */
+    String typeName() {
+        return typeName;
+    }
+
+    /**
+     * Throws {@link IllegalStateException} if the entity's constructor has ended.
+     *
+     * @param callDescription the method that was called, for the error message
+     */
+    public void requireInConstructor(String callDescription) {
+        if (isConstructed) {
+            throw new IllegalStateException(callDescription + " of " + typeName + " must be called in the constructor");
+        }
+    }
+
+    void markConstructed() {
+        isConstructed = true;
+        upcasts = null;
+    }
+
+    /**
+     * Returns the upcasts that the constructor registers for data stored in an older schema.
+     *
+     * @throws IllegalStateException if the constructor has ended
+     */
+    UpcastRegistry upcasts() {
+        if (isConstructed) {
+            throw new IllegalStateException("upcast(...) and other declarations about the stored events and states of "
+                    + typeName + " must be called in its constructor");
+        }
+        if (upcasts == null) {
+            upcasts = new UpcastRegistry();
+        }
+        return upcasts;
+    }
+
+    /** Registers the handler for one request class. */
+    public void addRequestHandler(Class<?> requestType, Function<Object, Effect<?>> handler) {
+        requireInConstructor(formatCall("on", requestType));
+        int end = typesAndHandlers.length;
+        if (indexOf(requestType) < end) {
+            throw new IllegalStateException(typeName + " has two handlers for " + requestType.getSimpleName()
+                    + "; keep one " + formatCall("on", requestType));
+        }
+        typesAndHandlers = Arrays.copyOf(typesAndHandlers, end + 2);
+        typesAndHandlers[end] = requestType;
+        typesAndHandlers[end + 1] = handler;
+    }
+
+    Set<Class<?>> handledRequestTypes() {
+        Set<Class<?>> handled = new LinkedHashSet<>();
+        for (int index = 0; index < typesAndHandlers.length; index += 2) {
+            handled.add((Class<?>) typesAndHandlers[index]);
+        }
+        return handled;
+    }
+
+    @SuppressWarnings("unchecked") // each class is followed by the handler that was registered for it
+    Effect<?> invokeHandler(Object request) {
+        int index = indexOf(request.getClass());
+        if (index == typesAndHandlers.length) {
+            throw new IllegalArgumentException(
+                    typeName + " has no handler for " + request.getClass().getSimpleName());
+        }
+        return ((Function<Object, Effect<?>>) typesAndHandlers[index + 1]).apply(request);
+    }
+
+    /** Registers the handler for replies to outbox messages of the given class. */
+    public void addReplyHandler(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
+        requireInConstructor(formatCall("onReply", message));
+        if (getOrCreateResponseHandlers().replies.putIfAbsent(message, handler) != null) {
+            throw duplicateHandlerError("onReply", message);
+        }
+    }
+
+    /** Registers the handler for rejections of outbox messages of the given class. */
+    public void addRejectionHandler(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
+        requireInConstructor(formatCall("onRejected", message));
+        if (getOrCreateResponseHandlers().rejections.putIfAbsent(message, handler) != null) {
+            throw duplicateHandlerError("onRejected", message);
+        }
+    }
+
+    /** Registers the handler for replies to and rejections of all outbox messages that carry a tag. */
+    public void setTaggedReplyHandler(TaggedReplyHandler handler) {
+        getOrCreateResponseHandlers().tagged = handler;
+    }
+
+    /** See {@link TaggedReplyHandler#attach}. Does nothing unless the entity is a workflow. */
+    public void attachTaggedReplyHandler(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
+        if (responseHandlers != null && responseHandlers.tagged != null) {
+            responseHandlers.tagged.attach(protocol, reminders);
+        }
+    }
+
+    /** Returns the handler for the reply to an outbox message, bound to its arguments, or null if there is none. */
+    @Nullable
+    Supplier<Effect<?>> findReplyHandler(String tag, Object message, @Nullable Object reply) {
+        TaggedReplyHandler tagged = findTaggedHandler(tag);
+        if (tagged != null) {
+            return tagged.handlerForReply(tag, reply);
+        }
+        var handler = responseHandlers == null ? null : responseHandlers.replies.get(message.getClass());
+        return handler == null ? null : () -> handler.apply(message, reply);
+    }
+
+    /** Returns the handler for the rejection of an outbox message, bound to its arguments, or null if there is none. */
+    @Nullable
+    Supplier<Effect<?>> findRejectionHandler(String tag, Object message, String reason) {
+        TaggedReplyHandler tagged = findTaggedHandler(tag);
+        if (tagged != null) {
+            return () -> tagged.onRejected(tag, reason);
+        }
+        var handler = responseHandlers == null ? null : responseHandlers.rejections.get(message.getClass());
+        return handler == null ? null : () -> handler.apply(message, reason);
+    }
+
+    /** See {@link TaggedReplyHandler#isRepeatedStart}. */
+    public boolean isRepeatedStart(Object request) {
+        return responseHandlers != null
+                && responseHandlers.tagged != null
+                && responseHandlers.tagged.isRepeatedStart(request);
+    }
+
+    List<DeliveryEntry> entriesForStoredReply() {
+        return responseHandlers == null || responseHandlers.tagged == null
+                ? List.of()
+                : responseHandlers.tagged.entriesForStoredReply();
+    }
+
+    private @Nullable TaggedReplyHandler findTaggedHandler(String tag) {
+        TaggedReplyHandler tagged = tag.isEmpty() || responseHandlers == null ? null : responseHandlers.tagged;
+        if (tagged != null) {
+            tagged.requireKnownTag(tag);
+        }
+        return tagged;
+    }
+
+    private ResponseHandlers getOrCreateResponseHandlers() {
+        if (responseHandlers == null) {
+            responseHandlers = new ResponseHandlers();
+        }
+        return responseHandlers;
+    }
+
+    private IllegalStateException duplicateHandlerError(String method, Class<?> message) {
+        return new IllegalStateException(typeName + " has two " + formatCall(method, message) + "; keep one");
+    }
+
+    private static String formatCall(String method, Class<?> type) {
+        return method + "(" + type.getSimpleName() + ".class, ...)";
+    }
+
+    /** Returns whether any handler is registered for replies to or rejections of outbox messages. */
+    public boolean hasResponseHandlers() {
+        return responseHandlers != null;
+    }
+
+    /** Returns the index of a request class in the handler array, or the array's length if the class has no handler. */
+    private int indexOf(Class<?> requestType) {
+        int index = 0;
+        while (index < typesAndHandlers.length && typesAndHandlers[index] != requestType) {
+            index += 2;
+        }
+        return index;
+    }
+}

@@ -1,0 +1,169 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the side effects that an entity's code requests while it runs, in addition to the effect that it returns:
+ * messages, timers, pipes, and the outbox messages and reminders that are stored with its write. {@link EntityBehavior}
+ * takes them when the code returns. Not thread safe, except for {@link #tryDeferSend} and {@link #removeDeferredSend}.
+ */
+public final class SideEffectCollector {
+    /**
+     * The thread that is running the entity's code. Another thread may read a stale value, but that value is never the
+     * reading thread itself.
+     */
+    private @Nullable Object runningThread;
+    /** Null until the code requests a side effect. */
+    private @Nullable List<BehaviorOutput> outputs;
+    /**
+     * Whether the running handler has called persist, save or forget, in which case it must return that write as its
+     * effect.
+     */
+    private boolean hasStartedWrite;
+    /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
+    private @Nullable DeferredReplyQueue deferredReplyQueue;
+    /** The entries that the running handler stores along with its events or state. Null until there is one. */
+    private @Nullable AttachedEntries attachedEntries;
+
+    /** The class of the latest request, for reports about blocked handlers. */
+    private @Nullable Class<?> currentRequest;
+
+    private static final class AttachedEntries {
+        /** The list of events or the state to which the entries are attached. */
+        private final Object write;
+
+        private final List<DeliveryEntry> entries = new ArrayList<>();
+        /** Whether the handler attached entries to more than one write, which is an error. */
+        private boolean spansSeveralWrites;
+
+        private AttachedEntries(Object write) {
+            this.write = write;
+        }
+
+        private boolean belongsTo(Effect<?> effect) {
+            Object returned = effect instanceof Effect.Write<?, ?> events
+                    ? events.events()
+                    : effect instanceof Effect.Save<?, ?> state ? state.next() : null;
+            return !spansSeveralWrites && write == returned;
+        }
+    }
+
+    /** Records a request to start or cancel a timer, start a pipe, or send a message. */
+    public void addOutput(BehaviorOutput output) {
+        if (outputs == null) {
+            outputs = new ArrayList<>(2);
+        }
+        outputs.add(output);
+    }
+
+    /**
+     * Records that the handler has started a write, so that {@link #runHandler} can check that the handler returns it.
+     */
+    public void markWriteStarted() {
+        hasStartedWrite = true;
+    }
+
+    /** Records the queue in which the current request waits for its reply. */
+    public void deferReplyTo(DeferredReplyQueue replies) {
+        deferredReplyQueue = replies;
+    }
+
+    /**
+     * Attaches an outbox message or a reminder change to the write of the running handler.
+     *
+     * @param write the list of events or the state, which the handler must return as its effect
+     */
+    public void attachToWrite(DeliveryEntry entry, Object write) {
+        if (attachedEntries == null) {
+            attachedEntries = new AttachedEntries(write);
+        }
+        attachedEntries.spansSeveralWrites |= attachedEntries.write != write;
+        attachedEntries.entries.add(entry);
+    }
+
+    /** Defers a send and returns true if the calling thread is running the entity's code. */
+    boolean tryDeferSend(Runnable sendAction, Object callingThread) {
+        if (runningThread != callingThread) {
+            return false;
+        }
+        addOutput(new BehaviorOutput.Send(sendAction));
+        return true;
+    }
+
+    /** Removes a send that the calling thread deferred earlier, and returns whether there was one. */
+    boolean removeDeferredSend(Runnable sendAction, Object callingThread) {
+        return runningThread == callingThread && outputs != null && outputs.remove(new BehaviorOutput.Send(sendAction));
+    }
+
+    void retainOnlySends() {
+        if (outputs != null) {
+            outputs.removeIf(output -> !(output instanceof BehaviorOutput.Send));
+        }
+    }
+
+    void beginUserCode(Object thread) {
+        runningThread = thread;
+    }
+
+    /** Runs the handler of a request, and checks that it returns the write that it started, if any. */
+    Effect<?> runHandler(String typeName, Object request, Supplier<Effect<?>> handler) {
+        hasStartedWrite = false;
+        deferredReplyQueue = null;
+        currentRequest = request.getClass();
+        Effect<?> effect = handler.get();
+        boolean isWrite = effect instanceof Effect.Write<?, ?>
+                || effect instanceof Effect.Save<?, ?>
+                || effect instanceof Effect.Forget<?, ?>;
+        if (hasStartedWrite && !isWrite) {
+            throw new IllegalStateException(
+                    "the handler of " + request.getClass().getSimpleName() + " in " + typeName
+                            + " called persist(...), save(...) or forget() and returned something else, so "
+                            + "nothing would be stored or erased; return the result of its thenReply(...) or thenDone()");
+        }
+        if (attachedEntries != null && !attachedEntries.belongsTo(effect)) {
+            throw new IllegalStateException(
+                    "the handler of " + request.getClass().getSimpleName() + " in " + typeName
+                            + " called persist(...) or save(...) more than once, but only the returned effect is "
+                            + "stored; pass all events, messages and reminders to a single call");
+        }
+        return effect;
+    }
+
+    /** Returns the class of the request being handled, if any. Thread safe; the result may be stale. */
+    public @Nullable Class<?> currentRequest() {
+        return currentRequest;
+    }
+
+    void clearCurrentRequest() {
+        currentRequest = null;
+    }
+
+    @Nullable
+    DeferredReplyQueue deferredReplyQueue() {
+        return deferredReplyQueue;
+    }
+
+    List<DeliveryEntry> attachedEntries() {
+        return attachedEntries == null ? List.of() : attachedEntries.entries;
+    }
+
+    /** Removes and returns the collected outputs in the order of their requests, or returns null if there are none. */
+    @Nullable
+    List<BehaviorOutput> drainOutputs() {
+        List<BehaviorOutput> drained = outputs;
+        outputs = null;
+        return drained;
+    }
+
+    /** Marks the end of user code and discards any side effects that were not drained. */
+    void endUserCode() {
+        runningThread = null;
+        attachedEntries = null;
+        outputs = null;
+    }
+}

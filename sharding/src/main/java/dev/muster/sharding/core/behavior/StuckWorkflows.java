@@ -1,0 +1,56 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, so
+ * an entry that expires belongs to a workflow that has moved and is listed elsewhere. Thread safe.
+ */
+public final class StuckWorkflows {
+    /** The maximum number of workflows in the list. Further ones are not listed. */
+    public static final int MAX_ENTRIES = 1000;
+
+    private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
+    private final StepResults stepResults = new StepResults();
+
+    private record Entry(WorkflowStatus status, Instant expiresAt) {}
+
+    /** Lists a workflow until it is removed, or until {@code timeToLive} has passed without a renewal. */
+    public synchronized void add(EntityName workflow, WorkflowStatus status, Instant now, Duration timeToLive) {
+        removeExpired(now);
+        if (entries.size() < MAX_ENTRIES || entries.containsKey(workflow)) {
+            entries.put(workflow, new Entry(status, now.plus(timeToLive)));
+        }
+    }
+
+    public synchronized void remove(EntityName workflow) {
+        entries.remove(workflow);
+    }
+
+    /** Returns the results that this node's workflows have not been able to store yet. */
+    public StepResults stepResults() {
+        return stepResults;
+    }
+
+    /** Returns the stuck workflows of one type, keyed by workflow ID. */
+    public synchronized SortedMap<String, WorkflowStatus> findByType(String type, Instant now) {
+        removeExpired(now);
+        SortedMap<String, WorkflowStatus> found = new TreeMap<>();
+        entries.forEach((workflow, entry) -> {
+            if (workflow.type().equals(type)) {
+                found.put(workflow.id(), entry.status());
+            }
+        });
+        return Collections.unmodifiableSortedMap(found);
+    }
+
+    private void removeExpired(Instant now) {
+        entries.values().removeIf(entry -> entry.expiresAt().isBefore(now));
+    }
+}

@@ -1,0 +1,47 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the replies to and rejections of outbox messages that carry a tag. Workflows tag each message with the step
+ * that sent it.
+ */
+public interface TaggedReplyHandler {
+    /**
+     * Called by the host once, before recovery.
+     *
+     * @param reminders returns the entity's stored reminders, or null if it never had any
+     */
+    void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders);
+
+    /**
+     * Checks that this release recognizes the tag.
+     *
+     * @throws ReleaseMismatchException if it does not; the reply is delivered again later
+     */
+    void requireKnownTag(String tag);
+
+    /**
+     * Returns the handler for a reply, or null if the reply needs none.
+     *
+     * @throws ReleaseMismatchException if the reply cannot be accepted now; it is delivered again later
+     */
+    @Nullable
+    Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
+
+    /** Handles the receiver's rejection. */
+    Effect<Void> onRejected(String tag, String reason);
+
+    /** Returns the reminders to add to a write that stores only a reply. */
+    List<DeliveryEntry> entriesForStoredReply();
+
+    /** Returns whether a request is a start with the plan that is stored, as this release reads it. */
+    boolean isRepeatedStart(Object request);
+}

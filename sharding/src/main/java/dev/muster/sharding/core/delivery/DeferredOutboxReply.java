@@ -1,0 +1,45 @@
+package dev.muster.sharding.core.delivery;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.WireFields;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reply to an outbox message whose {@code onReply} or {@code onRejected} handler has to wait, because the handler
+ * erases the entity while other messages are in flight. The reply is stored as a reminder and the message is settled in
+ * the same write, so that the messages queued behind it can be sent.
+ *
+ * <p>The reminder's request has an empty name, which no user request can have. An earlier release keeps such a reminder
+ * and logs that it cannot read it.
+ */
+public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) {
+    private static final int VERSION = 1;
+
+    public Reminder toReminder(long dueMillis) {
+        FrameWriter out = new FrameWriter(VERSION).writeVarint(message.number()).writeString(message.tag());
+        WireFields.write(message.to(), out);
+        WireFields.write(message.message(), out);
+        WireFields.write(answer, out);
+        EncodedValue request = new EncodedValue("", new Cbor(out.toBytes()));
+        return new Reminder("muster-reply-" + message.number(), dueMillis, request, "", message.trace());
+    }
+
+    /** Decodes the reply that is stored in a reminder, or returns null if it is an ordinary reminder. */
+    public static @Nullable DeferredOutboxReply fromReminder(Reminder reminder) {
+        if (!reminder.request().name().isEmpty()) {
+            return null;
+        }
+        FrameReader in = new FrameReader(reminder.request().cbor().bytes(), VERSION);
+        long number = in.readVarint();
+        String tag = WireFields.readName(in);
+        OutgoingMessage message = new OutgoingMessage(
+                number, WireFields.readEntityName(in), WireFields.readEncoded(in), tag, reminder.trace());
+        return new DeferredOutboxReply(message, WireFields.readReply(in));
+    }
+}

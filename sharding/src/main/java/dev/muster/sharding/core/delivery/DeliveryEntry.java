@@ -1,0 +1,84 @@
+package dev.muster.sharding.core.delivery;
+
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+
+/** One stored change to an entity's outbox, inbox or reminders. */
+public sealed interface DeliveryEntry {
+    /**
+     * Returns a copy with the given {@link TraceContext} if this entry leads to a request, and otherwise this entry.
+     */
+    default DeliveryEntry withTraceContext(String traceContext) {
+        return this;
+    }
+
+    /**
+     * Identifies the entity's current generation, which lasts until it is erased. Receivers deduplicate messages per
+     * generation.
+     *
+     * @param id distinguishes this generation from earlier ones with the same entity id
+     * @param lastMessageNumber the highest message number used in this generation
+     */
+    record Generation(long id, long lastMessageNumber) implements DeliveryEntry {}
+
+    /**
+     * An outbox message, which is resent until the receiver replies.
+     *
+     * @param number higher than that of every earlier message; approximately the time in microseconds
+     * @param tag a label by which the sending entity recognizes the message; may be empty
+     * @param trace the message's {@link TraceContext}
+     */
+    record OutgoingMessage(long number, EntityName to, EncodedValue message, String tag, String trace)
+            implements DeliveryEntry {
+        /** Creates a message that is not part of a trace. */
+        public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
+            this(number, to, message, tag, TraceContext.NONE);
+        }
+
+        @Override
+        public OutgoingMessage withTraceContext(String traceContext) {
+            return new OutgoingMessage(number, to, message, tag, traceContext);
+        }
+    }
+
+    /** Removes a message from the outbox, because its reply has arrived and the effects of that reply are stored. */
+    record MessageSettled(long number) implements DeliveryEntry {}
+
+    /**
+     * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
+     * were too.
+     */
+    record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {}
+
+    /** Removes a sender from the inbox, because it has confirmed that it will not resend its last message. */
+    record SenderEvicted(OutboxMessageKey.Origin origin) implements DeliveryEntry {}
+
+    /** The highest number of any message that was evicted from the inbox. */
+    record EvictionWatermark(long number) implements DeliveryEntry {}
+
+    /**
+     * Schedules a request from the entity to itself, replacing any reminder with the same name.
+     *
+     * @param dueMillis the time at which it fires, in epoch milliseconds
+     * @param recurrence the stored form of a {@link Recurrence}, or empty if the reminder fires only once
+     * @param trace the reminder's {@link TraceContext}
+     */
+    record Reminder(String name, long dueMillis, EncodedValue request, String recurrence, String trace)
+            implements DeliveryEntry {
+        /** Creates a reminder that is not part of a trace. */
+        public Reminder(String name, long dueMillis, EncodedValue request, String recurrence) {
+            this(name, dueMillis, request, recurrence, TraceContext.NONE);
+        }
+
+        @Override
+        public Reminder withTraceContext(String traceContext) {
+            return new Reminder(name, dueMillis, request, recurrence, traceContext);
+        }
+    }
+
+    /** Removes a reminder that has fired for the last time or was canceled. */
+    record ReminderRemoved(String name) implements DeliveryEntry {}
+}

@@ -1,0 +1,192 @@
+package dev.muster.sharding.core.delivery;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestFingerprint;
+import dev.muster.sharding.foundation.request.WireFields;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
+ * members that do not support entries can read it. The newer one appends the entries.
+ */
+public final class DeliveryRecordCodec {
+    private static final int MAX_ITEMS = 10_000_000;
+    /** The minimum encoded size of a stored reply. */
+    private static final int MIN_REPLY_BYTES = 5;
+
+    private static final int MIN_ENTRY_BYTES = 2;
+    private static final int GENERATION = 1;
+    private static final int OUTGOING = 2;
+    private static final int SETTLED = 3;
+    private static final int INCOMING = 4;
+    private static final int SENDER_EVICTED = 5;
+    private static final int EVICTION_WATERMARK = 6;
+    private static final int REMINDER = 7;
+    private static final int REMINDER_REMOVED = 8;
+    /** A prefix that carries a trace context and is followed by the entry to which it belongs. */
+    private static final int TRACED = 9;
+
+    private DeliveryRecordCodec() {}
+
+    public static void writeRepliesOnly(DeliveryRecord deliveryRecord, FrameWriter out) {
+        out.writeZigzag(deliveryRecord.evictedBeforeMillis())
+                .writeVarint(deliveryRecord.replies().size());
+        for (StoredReply storedReply : deliveryRecord.replies()) {
+            WireFields.write(storedReply.key(), out);
+            out.writeString(storedReply.requestName()).writeZigzag(storedReply.repliedAtMillis());
+            WireFields.write(embedFingerprint(storedReply), out);
+        }
+    }
+
+    public static DeliveryRecord readRepliesOnly(FrameReader in) {
+        return new DeliveryRecord(
+                in.readZigzag(),
+                WireFields.readList(in, MAX_ITEMS, MIN_REPLY_BYTES, DeliveryRecordCodec::readStoredReply),
+                List.of());
+    }
+
+    private static StoredReply readStoredReply(FrameReader in) {
+        return extractFingerprint(new StoredReply(
+                WireFields.readIdempotencyKey(in), WireFields.readName(in), in.readZigzag(), WireFields.readReply(in)));
+    }
+
+    /**
+     * Puts the key's fingerprint into the field that the reply does not use: the text of a success, or the value of a
+     * rejection. Earlier releases ignore that field, and preserve it when they store the reply again.
+     */
+    private static EncodedReply embedFingerprint(StoredReply storedReply) {
+        RequestFingerprint fingerprint = storedReply.key().fingerprint();
+        EncodedReply answer = storedReply.answer();
+        if (fingerprint == null) {
+            return answer;
+        }
+        return answer.status() == ReplyStatus.SUCCESS
+                ? new EncodedReply(
+                        answer.status(), Base64.getEncoder().encodeToString(fingerprint.toBytes()), answer.value())
+                : new EncodedReply(answer.status(), answer.text(), new Cbor(fingerprint.toBytes()));
+    }
+
+    /** Reverses {@link #embedFingerprint}. A field that holds anything else is left as it is. */
+    private static StoredReply extractFingerprint(StoredReply stored) {
+        EncodedReply answer = stored.answer();
+        boolean isSuccess = answer.status() == ReplyStatus.SUCCESS;
+        if (isSuccess && answer.text().isEmpty()) {
+            return stored;
+        }
+        RequestFingerprint fingerprint;
+        try {
+            fingerprint = RequestFingerprint.fromBytes(
+                    isSuccess
+                            ? Base64.getDecoder().decode(answer.text())
+                            : answer.value().bytes());
+        } catch (IllegalArgumentException notBase64) {
+            return stored;
+        }
+        if (fingerprint == null) {
+            return stored;
+        }
+        return new StoredReply(
+                stored.key().withFingerprint(fingerprint),
+                stored.requestName(),
+                stored.repliedAtMillis(),
+                isSuccess
+                        ? EncodedReply.success(answer.value())
+                        : EncodedReply.failure(answer.status(), answer.text()));
+    }
+
+    public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {
+        writeRepliesOnly(deliveryRecord, out);
+        out.writeVarint(deliveryRecord.entries().size());
+        deliveryRecord.entries().forEach(entry -> writeEntry(entry, out));
+    }
+
+    public static DeliveryRecord readWithEntries(FrameReader in) {
+        DeliveryRecord repliesOnly = readRepliesOnly(in);
+        List<DeliveryEntry> entries =
+                WireFields.readList(in, MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry);
+        return new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries);
+    }
+
+    private static void writeEntry(DeliveryEntry entry, FrameWriter out) {
+        if (entry instanceof Generation generation) {
+            out.writeVarint(GENERATION).writeFixed64(generation.id()).writeVarint(generation.lastMessageNumber());
+        } else if (entry instanceof OutgoingMessage message) {
+            writeTrace(message.trace(), out);
+            out.writeVarint(OUTGOING).writeVarint(message.number());
+            WireFields.write(message.to(), out);
+            WireFields.write(message.message(), out);
+            out.writeString(message.tag());
+        } else if (entry instanceof MessageSettled settled) {
+            out.writeVarint(SETTLED).writeVarint(settled.number());
+        } else if (entry instanceof HandledMessage handled) {
+            out.writeVarint(INCOMING);
+            WireFields.write(handled.origin(), out);
+            out.writeVarint(handled.number());
+            WireFields.write(handled.answer(), out);
+        } else if (entry instanceof SenderEvicted evicted) {
+            out.writeVarint(SENDER_EVICTED);
+            WireFields.write(evicted.origin(), out);
+        } else if (entry instanceof EvictionWatermark watermark) {
+            out.writeVarint(EVICTION_WATERMARK).writeVarint(watermark.number());
+        } else if (entry instanceof Reminder reminder) {
+            writeTrace(reminder.trace(), out);
+            out.writeVarint(REMINDER).writeString(reminder.name()).writeZigzag(reminder.dueMillis());
+            WireFields.write(reminder.request(), out);
+            out.writeString(reminder.recurrence());
+        } else if (entry instanceof ReminderRemoved removal) {
+            out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
+        } else {
+            throw new AssertionError("unhandled " + entry);
+        }
+    }
+
+    private static void writeTrace(String trace, FrameWriter out) {
+        if (!trace.isEmpty()) {
+            out.writeVarint(TRACED).writeString(trace);
+        }
+    }
+
+    private static DeliveryEntry readEntry(FrameReader in) {
+        int kind = (int) in.readVarintAtMost(TRACED);
+        if (kind != TRACED) {
+            return readEntryOfKind(kind, in);
+        }
+        String trace = WireFields.readTrace(in);
+        return readEntryOfKind((int) in.readVarintAtMost(REMINDER_REMOVED), in).withTraceContext(trace);
+    }
+
+    private static DeliveryEntry readEntryOfKind(int kind, FrameReader in) {
+        return switch (kind) {
+            case GENERATION -> new Generation(in.readFixed64(), in.readVarint());
+            case OUTGOING ->
+                new OutgoingMessage(
+                        in.readVarint(),
+                        WireFields.readEntityName(in),
+                        WireFields.readEncoded(in),
+                        WireFields.readName(in));
+            case SETTLED -> new MessageSettled(in.readVarint());
+            case INCOMING -> new HandledMessage(WireFields.readOrigin(in), in.readVarint(), WireFields.readReply(in));
+            case SENDER_EVICTED -> new SenderEvicted(WireFields.readOrigin(in));
+            case EVICTION_WATERMARK -> new EvictionWatermark(in.readVarint());
+            case REMINDER ->
+                new Reminder(
+                        WireFields.readName(in), in.readZigzag(), WireFields.readEncoded(in), WireFields.readName(in));
+            case REMINDER_REMOVED -> new ReminderRemoved(WireFields.readName(in));
+            default -> throw new MalformedFrameException("unknown entry " + kind);
+        };
+    }
+}

@@ -1,0 +1,232 @@
+package dev.muster.sharding.core.delivery;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reliable-delivery state that an entity stores alongside its own state: stored replies to idempotent requests, the
+ * outbox, the inbox and reminders. Each part is allocated on first use. Applying the stored {@link DeliveryRecord}s in
+ * order rebuilds the same state.
+ *
+ * <p>Not thread safe; the entity's instance owns it.
+ */
+@Pure
+public final class DeliveryState {
+    private final ReplyRetention retention;
+    private final long seed;
+    private final int maxSenders;
+    private @Nullable StoredReplies replies;
+    private @Nullable Outbox outbox;
+    private @Nullable Inbox inbox;
+    private @Nullable Reminders reminders;
+
+    /**
+     * Creates an empty state.
+     *
+     * @param seed a value that differs between instances of the entity, used for the outbox's generation id and the
+     *     inbox's challenge tokens
+     */
+    public DeliveryState(ReplyRetention retention, long seed) {
+        this(retention, seed, retention.maxInboxSenders());
+    }
+
+    DeliveryState(ReplyRetention retention, long seed, int maxSenders) {
+        this.retention = retention;
+        this.seed = seed;
+        this.maxSenders = maxSenders;
+    }
+
+    /** Applies a stored record. Records must be applied in the order in which they were written. */
+    public void apply(DeliveryRecord deliveryRecord) {
+        if (deliveryRecord.evictedBeforeMillis() != 0
+                || !deliveryRecord.replies().isEmpty()) {
+            StoredReplies current = replies == null ? new StoredReplies(retention) : replies;
+            current.raiseEvictionWatermark(deliveryRecord.evictedBeforeMillis());
+            deliveryRecord.replies().forEach(current::add);
+            replies = current;
+        }
+        deliveryRecord.entries().forEach(this::applyEntry);
+    }
+
+    private void applyEntry(DeliveryEntry entry) {
+        if (entry instanceof Generation || entry instanceof OutgoingMessage || entry instanceof MessageSettled) {
+            outbox = outbox == null ? new Outbox(retention.maxOutboxMessages()) : outbox;
+            outbox.apply(entry);
+        } else if (entry instanceof HandledMessage
+                || entry instanceof SenderEvicted
+                || entry instanceof EvictionWatermark) {
+            inbox = inbox == null ? new Inbox(maxSenders, seed) : inbox;
+            inbox.apply(entry);
+        } else if (entry instanceof Reminder || entry instanceof ReminderRemoved) {
+            reminders = reminders == null ? new Reminders() : reminders;
+            reminders.apply(entry);
+        } else {
+            throw new AssertionError("unhandled " + entry);
+        }
+    }
+
+    /** Returns the stored reply for an idempotency key, or null if there is none or it has been evicted. */
+    public @Nullable StoredReply findStoredReply(IdempotencyKey key) {
+        return replies == null ? null : replies.find(key);
+    }
+
+    /** Returns whether an unknown idempotency key is old enough that its reply may have been evicted. */
+    public boolean mayHaveEvictedReply(IdempotencyKey key) {
+        return replies != null && replies.mayHaveEvicted(key);
+    }
+
+    /**
+     * Returns the reply for another entity's message if it is, or may be, a duplicate. Returns null if the message is
+     * new and must be handled.
+     */
+    public @Nullable EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
+        return inbox == null ? null : inbox.findReplyIfDuplicate(key);
+    }
+
+    /** Returns whether one of this entity's outbox messages will never be sent again. */
+    public boolean isMessageSettled(SettlementQueryKey key) {
+        return outbox == null || outbox.isSettled(key.generation(), key.number());
+    }
+
+    /**
+     * Returns the reason why the entity cannot be erased yet, as a clause for a message, or null if it can be erased.
+     * Once the outbox is empty, this also starts draining the inbox.
+     */
+    public @Nullable String checkErasureBlocker() {
+        return checkErasureBlocker(0);
+    }
+
+    /** Like the overload without arguments, but ignores the outbox message that is currently being handled. */
+    public @Nullable String checkErasureBlocker(long handledNumber) {
+        int unanswered = outbox == null ? 0 : outbox.unansweredCountExcept(handledNumber);
+        if (unanswered > 0) {
+            return "its outbox has " + unanswered + " unanswered messages";
+        }
+        return inbox == null || inbox.startDrainingAndCheckEmpty()
+                ? null
+                : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
+    }
+
+    /** Returns the outbox, or null if the entity has never sent a message. */
+    public @Nullable Outbox outbox() {
+        return outbox;
+    }
+
+    /** Returns the inbox, or null if the entity has never handled another entity's outbox message. */
+    public @Nullable Inbox inbox() {
+        return inbox;
+    }
+
+    /** Returns the reminders, or null if the entity has never set one. */
+    public @Nullable Reminders reminders() {
+        return reminders;
+    }
+
+    /**
+     * Builds the record for the entity's next write. It contains the handler's new entries and replies, plus the outbox
+     * settlements and inbox evictions since the last write.
+     *
+     * @param newEntries the entries that the handler produced; this method assigns numbers to their outgoing messages
+     */
+    public DeliveryRecord prepareWrite(List<DeliveryEntry> newEntries, List<StoredReply> newReplies, long nowMicros) {
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (outbox != null) {
+            entries.addAll(outbox.unstoredSettlements());
+        }
+        if (inbox != null) {
+            entries.addAll(inbox.unstoredEvictions());
+        }
+        long lastNumber = outbox == null ? 0 : outbox.lastMessageNumber();
+        for (DeliveryEntry entry : newEntries) {
+            if (entry instanceof OutgoingMessage message) {
+                if (lastNumber == 0 && (outbox == null || outbox.generationId() == 0)) {
+                    entries.add(new Generation(seed, 0));
+                }
+                lastNumber = Math.max(lastNumber + 1, nowMicros);
+                entries.add(new OutgoingMessage(
+                        lastNumber, message.to(), message.message(), message.tag(), message.trace()));
+            } else {
+                entries.add(entry);
+            }
+        }
+        return new DeliveryRecord(0, newReplies, entries);
+    }
+
+    /** Drops the replies whose retention time has passed. */
+    public void expireReplies(long nowMillis) {
+        if (replies != null) {
+            replies.removeExpired(nowMillis);
+        }
+        if (inbox != null) {
+            inbox.expireRepliesBefore((nowMillis - retention.maxAge().toMillis()) * 1000);
+        }
+    }
+
+    /** Returns the unstored state to hand over to the next instance of the entity on this node. */
+    public RetryState retryState() {
+        return new RetryState(
+                outbox == null ? List.of() : outbox.repliedMessageNumbers(),
+                outbox == null ? List.of() : outbox.failedMessages(),
+                reminders == null ? Map.of() : reminders.postponedAttemptTimes());
+    }
+
+    /** Applies the retry state of the previous instance, after recovery. */
+    public void restoreRetryState(RetryState previous) {
+        if (outbox != null) {
+            outbox.restoreRetryState(previous);
+        }
+        if (reminders != null) {
+            previous.postponedReminders().forEach(reminders::postponeUntil);
+        }
+    }
+
+    /** Applies a record from {@link #prepareWrite} after it has been stored. */
+    public void onWriteStored(DeliveryRecord deliveryRecord) {
+        apply(deliveryRecord);
+        if (inbox != null) {
+            inbox.onEvictionsStored((int) deliveryRecord.entries().stream()
+                    .filter(SenderEvicted.class::isInstance)
+                    .count());
+        }
+    }
+
+    /** Returns a record of the whole state, for a snapshot or a durable state. */
+    public DeliveryRecord toFullRecord() {
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (outbox != null) {
+            entries.addAll(outbox.allEntries());
+        }
+        if (inbox != null) {
+            entries.addAll(inbox.allEntries());
+        }
+        if (reminders != null) {
+            entries.addAll(reminders.all());
+        }
+        return replies == null
+                ? new DeliveryRecord(0, List.of(), entries)
+                : new DeliveryRecord(replies.evictedBeforeMillis(), replies.allReplies(), entries);
+    }
+
+    /** Returns the approximate number of replies and entries in {@link #toFullRecord}. */
+    public int entryCount() {
+        return (replies == null ? 0 : replies.size())
+                + (outbox == null ? 0 : outbox.size())
+                + (inbox == null ? 0 : inbox.senderCount())
+                + (reminders == null ? 0 : reminders.size());
+    }
+}

@@ -1,0 +1,317 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The asks and tells of one entity that queue up behind a blocked request. A request is blocked when the outbox is
+ * full, or when it erases the entity while outbox messages are in flight. Outbox messages, their replies and reminders
+ * never enter the backlog, because handling them may be what unblocks it.
+ *
+ * <p>Requests are removed in arrival order, either to be handled or to fail without any effect. They are not returned
+ * to the sender for a retry, which could arrive behind a later request. Every wait is bounded:
+ *
+ * <ul>
+ *   <li>An ask fails shortly before its caller's timeout, so the caller gets a definite failure and not a timeout.
+ *   <li>A blocked one-way request is dropped when the backlog has made no progress for the type's ask timeout.
+ *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead
+ *       of it fail. This keeps an entity readable while one of its receivers is down.
+ *   <li>When the shard moves, blocked requests fail after a short grace period.
+ * </ul>
+ *
+ * <p>{@code once} sends a request as a series of short attempts. Its position is reserved between two attempts.
+ *
+ * <p>Not thread safe: the entity's activation owns it.
+ */
+final class Backlog {
+    /** The interval at which the owner calls {@link #tick}. */
+    static final Duration TICK_INTERVAL = Duration.ofMillis(100);
+
+    /** The time reserved for a failure to reach the caller before its timeout. */
+    private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    /** A backlog that has not moved for this long is stalled. */
+    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * How long a request's position is reserved. Longer than the longest backoff between two attempts of {@code once}.
+     */
+    private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final long askTimeoutNanos;
+    private final int maxRequests;
+    private final BiConsumer<RequestDelivery, String> onFailure;
+    private final Set<Entry> queue = new LinkedHashSet<>();
+    private final Set<Entry> asks = new LinkedHashSet<>();
+    private final Map<String, Entry> byKey = new HashMap<>();
+    /**
+     * The idempotency keys that lost their reserved position, each with the time until which its next attempt must
+     * fail.
+     */
+    private final Map<String, Long> overtakenKeys = new HashMap<>();
+
+    /** The request that {@link #poll} returned last. It stays first in the queue until it is known not to block. */
+    private @Nullable Entry running;
+    /** The request that blocked last. */
+    private @Nullable Entry blocked;
+
+    private BooleanSupplier isUnblocked = () -> true;
+    private String reason = "";
+    private boolean isErasure;
+    private long lastProgressNanos;
+    /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
+    private @Nullable Entry urgentAsk;
+
+    private boolean isClosing;
+    private long closesAtNanos;
+
+    private static final class Entry {
+        private RequestDelivery delivery;
+        private long expiresAtNanos;
+        private long urgentAtNanos;
+        /**
+         * Whether the last attempt of this {@code once} request has failed and its position is reserved for the next
+         * attempt.
+         */
+        private boolean isReserved;
+
+        Entry(RequestDelivery delivery) {
+            this.delivery = delivery;
+        }
+
+        @Nullable
+        String key() {
+            return delivery.key() instanceof IdempotencyKey key ? key.text() : null;
+        }
+
+        String requestName() {
+            return delivery.request() instanceof EncodedValue encoded
+                    ? encoded.name()
+                    : WireNames.nameOf(delivery.request().getClass());
+        }
+    }
+
+    /**
+     * Creates an empty backlog.
+     *
+     * @param askTimeout applies to one-way requests, and to asks whose timeout is unknown
+     * @param onFailure receives each request that is removed unhandled, with the error text for its caller
+     */
+    Backlog(Duration askTimeout, int maxRequests, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
+        this.askTimeoutNanos = askTimeout.toNanos();
+        this.maxRequests = maxRequests;
+        this.onFailure = onFailure;
+        this.lastProgressNanos = nowNanos;
+    }
+
+    /** Queues a request. Returns false if there is no room for it. */
+    boolean add(RequestDelivery delivery, long nowNanos) {
+        if (delivery.key() instanceof IdempotencyKey key && overtakenKeys.remove(key.text()) != null) {
+            fail(new Entry(delivery), ReplyStatus.OVERTAKEN_SUFFIX);
+            return true;
+        }
+        Entry earlier = delivery.key() instanceof IdempotencyKey key ? byKey.get(key.text()) : null;
+        if (earlier != null) {
+            if (!earlier.isReserved) {
+                fail(earlier, "; the same key has been sent again");
+            }
+            earlier.delivery = delivery;
+            earlier.isReserved = false;
+            earlier.expiresAtNanos = nowNanos + expiresInNanos(delivery);
+            return true;
+        }
+        boolean isAsk = !delivery.replyTo().isOneWay();
+        if (queue.size() >= maxRequests || (isAsk && asks.size() >= Stash.MAX_REQUESTS)) {
+            return false;
+        }
+        Entry entry = new Entry(delivery);
+        String key = entry.key();
+        entry.expiresAtNanos = nowNanos + expiresInNanos(delivery);
+        entry.urgentAtNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
+        queue.add(entry);
+        if (isAsk) {
+            asks.add(entry);
+        }
+        if (key != null) {
+            byKey.put(key, entry);
+        }
+        return true;
+    }
+
+    /** Records that the first request cannot be handled until the condition holds. */
+    void block(String blockReason, boolean isErasure, BooleanSupplier condition) {
+        this.isErasure = isErasure;
+        running = null;
+        blocked = first();
+        reason = blockReason;
+        isUnblocked = condition;
+    }
+
+    /** Lets the first request be tried again, because the instance that blocked it is gone. */
+    void unblock() {
+        isUnblocked = () -> true;
+    }
+
+    /**
+     * Returns the next request to handle, or null if none can be. Call {@link #block} if it turns out to be blocked.
+     */
+    @Nullable
+    RequestDelivery poll(long nowNanos) {
+        finishRunning(nowNanos);
+        for (Entry first = first(); first != null; first = first()) {
+            boolean isOverdue = isClosing && nowNanos - closesAtNanos >= 0;
+            if (removeIfExpired(first, nowNanos)) {
+                continue;
+            }
+            if (first.isReserved) {
+                if (urgentAsk != null && urgentAsk != first) {
+                    overtakenKeys.put(first.key(), first.expiresAtNanos);
+                } else if (!isOverdue) {
+                    return null;
+                }
+                remove(first);
+            } else if (first != blocked || isUnblocked.getAsBoolean()) {
+                running = first;
+                return first.delivery;
+            } else if (isOverdue) {
+                remove(first);
+                fail(first, "; nothing was done, and its shard is moving");
+            } else if (urgentAsk != null && urgentAsk != first) {
+                remove(first);
+                fail(first, ReplyStatus.OVERTAKEN_SUFFIX);
+            } else if (first.delivery.replyTo().isOneWay()
+                    && nowNanos - first.expiresAtNanos >= 0
+                    && nowNanos - lastProgressNanos >= askTimeoutNanos) {
+                remove(first);
+                fail(first, "; nothing was done");
+            } else {
+                return null;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Fails the asks that have timed out. If the backlog is stalled, selects an ask that may overtake the blocked
+     * requests.
+     */
+    void tick(long nowNanos) {
+        finishRunning(nowNanos);
+        List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
+        overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
+        if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
+            return;
+        }
+        // Another request of the same class would most likely block, too.
+        String blockedName = blocked.requestName();
+        for (Entry ask : asks) {
+            if (nowNanos - ask.urgentAtNanos >= 0
+                    && !ask.isReserved
+                    && !ask.requestName().equals(blockedName)) {
+                urgentAsk = ask;
+            }
+        }
+    }
+
+    /** Starts the grace period before the shard moves. */
+    void startHandOffGracePeriod(long nowNanos) {
+        if (!isClosing) {
+            isClosing = true;
+            closesAtNanos = nowNanos + HAND_OFF_GRACE_NANOS;
+        }
+    }
+
+    /** Removes and returns all requests that have been neither handled nor failed. */
+    List<RequestDelivery> drain() {
+        List<RequestDelivery> waiting = queue.stream()
+                .filter(entry -> entry != running && !entry.isReserved)
+                .map(entry -> entry.delivery)
+                .toList();
+        List.copyOf(queue).forEach(this::remove);
+        return waiting;
+    }
+
+    /** Returns the number of requests that are waiting, not counting the one being handled. */
+    int size() {
+        return queue.size() - (running == null ? 0 : 1);
+    }
+
+    /** Returns whether this backlog has nothing left to do. */
+    boolean isFinished() {
+        return size() == 0 && overtakenKeys.isEmpty();
+    }
+
+    /** Returns whether the first request is waiting to erase the entity. */
+    boolean isWaitingToErase() {
+        return isErasure && blocked != null && blocked == first();
+    }
+
+    private void finishRunning(long nowNanos) {
+        if (running != null) {
+            remove(running);
+            lastProgressNanos = nowNanos;
+        }
+    }
+
+    /**
+     * Fails an ask whose time is up, and returns whether it was removed. A {@code once} request stays in the queue to
+     * reserve its position.
+     */
+    private boolean removeIfExpired(Entry entry, long nowNanos) {
+        boolean isLate = nowNanos - entry.expiresAtNanos >= 0
+                || (!entry.isReserved && entry.delivery.replyTo().isFinished());
+        if (!isLate || entry.delivery.replyTo().isOneWay()) {
+            return false;
+        }
+        if (!entry.isReserved) {
+            fail(entry, "; nothing was done, ask again later");
+            if (entry.key() != null) {
+                entry.isReserved = true;
+                entry.expiresAtNanos = nowNanos + RESERVATION_NANOS;
+                return false;
+            }
+        }
+        remove(entry);
+        return true;
+    }
+
+    private void fail(Entry entry, String outcome) {
+        String cause = entry == blocked ? " cannot do this yet: " : " is holding back an earlier request: ";
+        onFailure.accept(entry.delivery, entry.delivery.label() + cause + reason + outcome);
+    }
+
+    private void remove(Entry entry) {
+        queue.remove(entry);
+        asks.remove(entry);
+        byKey.remove(entry.key());
+        running = running == entry ? null : running;
+        urgentAsk = urgentAsk == entry ? null : urgentAsk;
+    }
+
+    private @Nullable Entry first() {
+        return queue.isEmpty() ? null : queue.iterator().next();
+    }
+
+    private long expiresInNanos(RequestDelivery delivery) {
+        long remaining = remainingNanos(delivery);
+        return delivery.replyTo().isOneWay() ? remaining : remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
+    }
+
+    private long remainingNanos(RequestDelivery delivery) {
+        long millis = delivery.replyTo().remainingMillis();
+        return millis < 0 ? askTimeoutNanos : TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+}

@@ -1,0 +1,713 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeferredReplies;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * One instance of an entity, from its recovery until it fails or is passivated. It holds the input being handled,
+ * performs the behavior's outputs for that input, and replies to the caller. A failure of user code is thrown as
+ * {@link EntityFailure}, and the activation then restarts the entity. The input that caused the failure has been
+ * discarded by then, so it cannot fail the entity twice.
+ *
+ * <p>Calls go in one direction. {@link InputDispatcher} decides which handler an input runs, and calls this class. This
+ * class calls the collaborators that own the state of each feature: {@link RunningTimers}, {@link MessageRelay},
+ * {@link DeferredReplies} and {@link ActiveObservation}. They are created on first use, because most entities need none
+ * of them. They never run a handler themselves, but put an input into the activation's mailbox.
+ *
+ * <p>An entity does nothing while its node has no lease, because it may already be active on another node: requests are
+ * rejected, and timers and pipes wait. If the lease expires while a handler runs, the handler's outputs are discarded
+ * and the entity restarts from its stored state. Only a write that the journal has committed is still acknowledged,
+ * because the journal fence proves that no other owner wrote before it.
+ *
+ * <p>Not thread safe: the entity's activation owns it.
+ */
+final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Instance {
+    private static final Logger LOG = OneLineLogger.of(Activation.class);
+
+    private final LocalEntities entities;
+    private final EntityBehavior behavior;
+    private final Activation activation;
+    private final EntityStorage storage;
+    /**
+     * The input being handled: a {@link RequestDelivery}, whose sender may be waiting for a reply, or an internal input
+     * such as {@link TimerFired}.
+     */
+    private @Nullable Object currentInput;
+    /** The encoded write that the current outputs end with. Null once it has been started. */
+    private EntityStorage.@Nullable EncodedWrite encodedWrite;
+
+    private ActiveObservation observation = ActiveObservation.NONE;
+
+    private @Nullable Throwable failure;
+    /** Null until first used, like the next two fields. */
+    private @Nullable RunningTimers timers;
+    /** Holds the delivery state and sends the outbox. */
+    private @Nullable MessageRelay relay;
+
+    private @Nullable DeferredReplies deferredReplies;
+
+    /** Null until the reply to a keyed request or a stored message is deferred. */
+    private @Nullable ParkedRequests parked;
+
+    /** Null unless a node has polled the entity in the last few seconds. */
+    private @Nullable Watchers watchers;
+
+    /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
+    private boolean isHandlingStoredWork;
+
+    /** Whether the outputs that are being performed end with a deferred reply. */
+    private boolean isDeferringReply;
+
+    /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
+    private boolean mayRestartPipesByTimer;
+
+    /** The same for a message, which may be a tell to the entity itself. */
+    private boolean mayRestartPipesByTell;
+
+    private boolean hasStartedParkedPipe;
+
+    EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
+        this.entities = entities;
+        this.activation = activation;
+        this.storage = storage;
+
+        this.behavior = entities.typeContext().createBehavior(activation.entityId());
+        behavior.handlers()
+                .attachTaggedReplyHandler(
+                        entities.typeContext().protocol(),
+                        () -> relay == null ? null : relay.tracker().reminders());
+    }
+
+    @Override
+    public EntityBehavior behavior() {
+        return behavior;
+    }
+
+    @Override
+    public @Nullable DeliveryTracker trackerIfPresent() {
+        return relay == null ? null : relay.tracker();
+    }
+
+    @Override
+    public void clearDeliveryState() {
+        relay = null;
+    }
+
+    @Override
+    public DeliveryTracker getOrCreateTracker() {
+        return getOrCreateRelay().tracker();
+    }
+
+    @Nullable
+    MessageRelay relayIfPresent() {
+        return relay;
+    }
+
+    MessageRelay getOrCreateRelay() {
+        if (relay == null) {
+            relay = new MessageRelay(activation, entities.typeContext());
+        }
+        return relay;
+    }
+
+    @Nullable
+    RunningTimers timersIfPresent() {
+        return timers;
+    }
+
+    Activation activation() {
+        return activation;
+    }
+
+    @Nullable
+    ParkedRequests parkedIfPresent() {
+        return parked;
+    }
+
+    ParkedRequests getOrCreateParked() {
+        if (parked == null) {
+            parked = new ParkedRequests(activation, behavior, entities.typeContext());
+        }
+        return parked;
+    }
+
+    @Override
+    public Object newInitialState() {
+        return entities.typeContext().createBehavior(activation.entityId()).state();
+    }
+
+    void backUpState() {
+        storage.backUpState(this);
+    }
+
+    /** Starts a write for the deferred replies that no other write has stored, if the entity is idle. */
+    void storeDeferredReplies() {
+        if (parked != null && activation.isActive() && parked.hasRepliesToStore() && hasLease()) {
+            performInternalInput(parked, behavior.storeDeliveryState());
+        }
+    }
+
+    boolean isHandlingStoredWork() {
+        return isHandlingStoredWork;
+    }
+
+    /** Starts the timer and span for recovery, in the trace of the request that triggered it. */
+    void beginRecoveryObservation(String trace) {
+        observation = ActiveObservation.of(entities.observer().startRecovery(activation.entityId(), trace));
+    }
+
+    /** Runs a handler inside a new timer and span, which stay open until the input has been completed. */
+    <T> T observeHandler(Class<?> request, String trace, Supplier<T> userCode) {
+        observation = ActiveObservation.of(entities.observer().startHandling(activation.entityId(), request, trace));
+        return observation.runInScope(userCode);
+    }
+
+    /** Ends the timer and span of the current request or recovery, if any. */
+    void endObservation(Result result, @Nullable Throwable cause) {
+        if (observation != ActiveObservation.NONE) {
+            observation.end(result, cause);
+            observation = ActiveObservation.NONE;
+        }
+    }
+
+    /** Returns whether the input being handled is an ask or a tell. */
+    private boolean isHandlingAskOrTell() {
+        return currentInput instanceof RequestDelivery delivery && delivery.isFromCaller();
+    }
+
+    /** Returns whether this node holds a valid lease, without which the entity must not act. */
+    boolean hasLease() {
+        return entities.hasLease();
+    }
+
+    /** Performs the outputs of an input that has no caller, such as a timer, a pipe result or a reminder. */
+    void performInternalInput(Object input, List<BehaviorOutput> outputs) {
+        currentInput = input;
+        performIfLeaseValid(outputs);
+    }
+
+    /** Runs the handler of an admitted request and performs its outputs. */
+    void handleRequest(RequestDelivery delivery, Object request) {
+        currentInput = delivery;
+        ObservedActivity activity =
+                entities.observer().startHandling(activation.entityId(), request.getClass(), delivery.trace());
+        if (activity == null) {
+            performIfLeaseValid(receive(request));
+            return;
+        }
+        if (delivery.request() instanceof EncodedValue encoded) {
+            activity.setSizeBytes(encoded.cbor().size());
+        }
+        observation = ActiveObservation.of(activity);
+        performIfLeaseValid(observation.runInScope(() -> receive(request)));
+    }
+
+    private List<BehaviorOutput> receive(Object request) {
+        return relay != null && relay.tracker().hasCurrentInput()
+                ? behavior.receiveIdempotent(request)
+                : behavior.receive(request);
+    }
+
+    /** Answers or parks an admitted poll. */
+    void handlePoll(RequestDelivery delivery, WatchKey key, Object request) {
+        if (watchers == null) {
+            watchers = new Watchers(this, entities.typeContext());
+        }
+        watchers.onPoll(delivery, key, request);
+    }
+
+    void onWatchersCommand(Watchers.Command command) {
+        if (command.target() == watchers && !command.target().perform(command)) {
+            watchers = null;
+        }
+    }
+
+    /** Runs the handler of a watched query. A failure does not restart the entity, because a query changes nothing. */
+    BehaviorOutput evaluateQuery(Object request) {
+        BehaviorOutput output = behavior.evaluateQuery(request);
+        if (!(output instanceof BehaviorOutput.Reply)) {
+            discardEffects();
+        }
+        if (output instanceof BehaviorOutput.Fail fail) {
+            entities.counters().failures.increment();
+            LOG.warn(
+                    "{} failed to answer the watched query [{}]",
+                    activation.label(),
+                    WireNames.displayName(request.getClass()),
+                    fail.cause());
+        }
+        return output;
+    }
+
+    long lastSequenceNr() {
+        return storage.lastSequenceNr();
+    }
+
+    /** Returns whether a node is watching the entity. Thread safe; the result may be stale. */
+    boolean isWatched() {
+        return watchers != null;
+    }
+
+    void onWriteCommitted() {
+        if (watchers != null) {
+            watchers.onWriteCommitted();
+        }
+        if (relay != null) {
+            relay.tracker().onWriteCommitted();
+            relay.removeResolvedFailures();
+        }
+        if (currentInput instanceof RepairCommand command) {
+            command.onWriteCommitted();
+        }
+        if (parked != null) {
+            parked.onWriteCommitted();
+        }
+        observation.onWriteCommitted();
+        performOutputs(observation.runInScope(behavior::onWriteCommitted));
+        if (relay != null && entities.hasLease()) {
+            relay.sendPending();
+            WorkflowWakeups.withdrawIfFinished(this, relay.reminders());
+        }
+    }
+
+    /** Replies to the request that has erased the entity. */
+    void onErased() {
+        if (currentInput instanceof RepairCommand command) {
+            activation.deliveryProgress().remove(activation.entityId());
+            command.onWriteCommitted();
+        }
+        try {
+            performOutputs(behavior.onWriteCommitted());
+        } finally {
+            if (parked != null) {
+                parked.onErased();
+            }
+        }
+    }
+
+    /** Passes an outcome to the copies of the current request, if it has a key. */
+    private void shareOutcome(Function<Class<?>, EncodedReply> outcome) {
+        if (currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null) {
+            Class<?> requestType = requestTypeOf(delivery);
+            activation.shareOutcome(delivery, requestType, outcome.apply(requestType));
+        }
+    }
+
+    /**
+     * Runs {@code onActivate} or {@code onPassivate} and performs its outputs. Returns the exception if the callback
+     * threw, and otherwise null.
+     */
+    @Nullable
+    Throwable runLifecycleCallback(Function<EntityBehavior, List<BehaviorOutput>> userCode) {
+        currentInput = null;
+        observation.runInScope(() -> userCode.apply(behavior)).forEach(output -> output.dispatchTo(this));
+        endObservation(Result.SUCCESS, null);
+        return failure;
+    }
+
+    /** Fails the current request because its write failed. */
+    void onWriteFailed(String description, Throwable cause) {
+        entities.counters().failedWrites.increment();
+        endObservation(Result.FAILED, cause);
+        backOffFailedInput(cause);
+        if (currentInput instanceof RepairCommand command) {
+            command.onWriteFailed(description);
+        }
+        finishCurrentInput()
+                .fail(
+                        ReplyStatus.WRITE_FAILED,
+                        activation.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
+    }
+
+    /** Returns whether any timer is running. Thread safe; the result may be stale. */
+    boolean hasTimers() {
+        RunningTimers current = timers;
+        return current != null && !current.isEmpty();
+    }
+
+    /**
+     * Returns whether a pipe is pending, the relay is awaiting a reply, or a sender is waiting for a parked request.
+     * Thread safe; the result may be stale.
+     */
+    boolean hasWorkInFlight() {
+        MessageRelay current = relay;
+        ParkedRequests waiting = parked;
+        return behavior.hasPendingPipes()
+                || (waiting != null && waiting.isAwaited())
+                || (current != null && current.isSending());
+    }
+
+    /**
+     * Cancels the timers, saves the retry state, and returns requests with deferred replies to their callers for a
+     * retry.
+     */
+    void close() {
+        behavior.onStopped();
+        endObservation(Result.FAILED, null);
+        if (relay != null) {
+            relay.close();
+        }
+        if (deferredReplies != null) {
+            deferredReplies.close();
+        }
+        if (parked != null) {
+            parked.close();
+        }
+        if (timers != null) {
+            timers.cancelAll();
+        }
+        if (watchers != null) {
+            watchers.close();
+        }
+    }
+
+    @Override
+    public void onReply(BehaviorOutput.Reply output) {
+        endObservation(Result.SUCCESS, null);
+        boolean isErasure = activation.isWriting(); // Any other write has ended before its reply.
+        if (hasAttemptTimedOut() || isErasure) {
+            shareOutcome(requestType -> entities.typeContext().encodeReply(requestType, output.value()));
+        }
+        Object input = currentInput;
+        ReplyTo replyTo = finishCurrentInput();
+        if (input instanceof RequestDelivery delivery && !replyTo.isOneWay()) {
+            replyTo.reply(requestTypeOf(delivery), output.value());
+        }
+    }
+
+    @Override
+    public void onReject(BehaviorOutput.Reject output) {
+        endObservation(Result.REJECTED, null);
+        if (hasAttemptTimedOut()) {
+            shareOutcome(requestType -> EncodedReply.failure(ReplyStatus.REJECTED, output.reason()));
+        }
+        finishCurrentInput().fail(ReplyStatus.REJECTED, output.reason());
+    }
+
+    /** A stored message is not affected, because its reply stays in the inbox until its sender has received it. */
+    private boolean hasAttemptTimedOut() {
+        return currentInput instanceof RequestDelivery delivery
+                && delivery.key() instanceof IdempotencyKey
+                && !RecentOutcomes.isAwaited(delivery);
+    }
+
+    @Override
+    public void onDeferReply(BehaviorOutput.DeferReply output) {
+        endObservation(Result.SUCCESS, null);
+        if (currentInput instanceof RequestDelivery delivery) {
+            KeyedRequestId id = KeyedRequestId.of(delivery);
+            if (id == null) {
+                if (deferredReplies == null) {
+                    deferredReplies = new DeferredReplies(behavior);
+                }
+                deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
+            } else {
+                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
+            }
+        }
+        finishCurrentInput();
+    }
+
+    @Override
+    public void onFail(BehaviorOutput.Fail output) {
+        if (failure != null) { // Only the last failure is logged by the restart.
+            LOG.warn("{} failed", activation.label(), failure);
+        }
+        failure = output.cause();
+        behavior.environment().onEntityFailed(failure, currentReplyTo());
+        backOffFailedInput(failure);
+        entities.counters().failures.increment();
+        endObservation(Result.FAILED, failure);
+        ReplyStatus status =
+                failure instanceof UnserializableMessage ? ReplyStatus.UNSERIALIZABLE : ReplyStatus.ENTITY_FAILED;
+        String text = activation.label() + " failed: " + RequestRejector.describeFailure(failure);
+        shareOutcome(requestType -> EncodedReply.failure(status, text));
+        finishCurrentInput().fail(status, text);
+    }
+
+    @Override
+    public void onPersist(BehaviorOutput.Persist output) {
+        startWrite();
+    }
+
+    @Override
+    public void onSave(BehaviorOutput.Save output) {
+        startWrite();
+    }
+
+    @Override
+    public void onStoreDeliveryState(BehaviorOutput.StoreDeliveryState output) {
+        startWrite();
+    }
+
+    @Override
+    public void onErase(BehaviorOutput.Erase output) {
+        storage.erase();
+        activation.onErasureStarted();
+    }
+
+    @Override
+    public void onSchedule(BehaviorOutput.Schedule output) {
+        getOrCreateTimers().start(new TimerFired(output.key(), output.request(), null), output.delay());
+        if (isContinuingParkedCall()) {
+            getOrCreateParked().calls().onTimerStarted(output.key());
+        }
+    }
+
+    @Override
+    public void onRepeat(BehaviorOutput.Repeat output) {
+        getOrCreateTimers().start(new TimerFired(output.key(), output.request(), output.period()), output.period());
+    }
+
+    @Override
+    public void onCancel(BehaviorOutput.Cancel output) {
+        if (timers != null) {
+            timers.cancel(output.key());
+        }
+        if (parked != null) {
+            parked.calls().onTimerCanceled(output.key());
+        }
+    }
+
+    @Override
+    public void onPipe(BehaviorOutput.Pipe output) {
+        if ((mayRestartPipesByTimer && currentInput instanceof TimerFired)
+                || (mayRestartPipesByTell
+                        && isHandlingAskOrTell()
+                        && currentReplyTo().isOneWay())) {
+            mayRestartPipesByTimer = false;
+            mayRestartPipesByTell = false;
+            activation.dropEarlierPipes(false);
+        }
+        Duration resendInterval = null;
+        if (isDeferringReply && !currentReplyTo().isOneWay()) {
+            hasStartedParkedPipe = true;
+            activation.dropEarlierPipes(true);
+            resendInterval =
+                    isHandlingAskOrTell() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
+        }
+        NodePipeSink sink = new NodePipeSink(
+                this, activation, entities, activation.instanceNumber(), resendInterval, observation.beginPipe());
+        boolean isForKeyedRequest =
+                currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null;
+        if ((isDeferringReply && isForKeyedRequest) || isContinuingParkedCall()) {
+            getOrCreateParked().calls().onPipeStarted(sink);
+        }
+        sink.start(output);
+    }
+
+    private boolean isContinuingParkedCall() {
+        return parked != null && parked.calls().isContinuedBy(currentInput);
+    }
+
+    /**
+     * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to do
+     * with them, so their results remain valid until its handler starts one.
+     */
+    void onActivated(List<BehaviorOutput> started) {
+        for (BehaviorOutput output : started) {
+            if (output instanceof BehaviorOutput.Pipe) {
+                activation.dropEarlierPipes(false);
+            }
+            mayRestartPipesByTimer |=
+                    output instanceof BehaviorOutput.Schedule || output instanceof BehaviorOutput.Repeat;
+            mayRestartPipesByTell |= output instanceof BehaviorOutput.Send;
+        }
+    }
+
+    boolean mayHavePipeForParkedRequest() {
+        return hasStartedParkedPipe && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
+    }
+
+    @Override
+    public void onSend(BehaviorOutput.Send output) {
+        output.message().run();
+    }
+
+    private RunningTimers getOrCreateTimers() {
+        if (timers == null) {
+            timers = new RunningTimers(activation);
+        }
+        return timers;
+    }
+
+    private void backOffFailedInput(Throwable cause) {
+        if (currentInput instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey key) {
+            activation.recordFailedMessage(key);
+        }
+        if (relay != null) {
+            relay.backOffFailedInput(currentInput, cause);
+        }
+    }
+
+    private Class<?> requestTypeOf(RequestDelivery delivery) {
+        return delivery.request() instanceof EncodedValue encoded
+                ? entities.typeContext().protocol().requestClass(encoded)
+                : delivery.request().getClass();
+    }
+
+    /**
+     * Clears the current input and returns where its reply goes. Clearing it keeps an idle entity from retaining its
+     * last request.
+     */
+    private ReplyTo finishCurrentInput() {
+        ReplyTo replyTo = currentReplyTo();
+        currentInput = null;
+        if (relay != null) {
+            relay.tracker().clearCurrentInput();
+        }
+        return replyTo;
+    }
+
+    private void performIfLeaseValid(List<BehaviorOutput> outputs) {
+        if (!entities.hasLease()) {
+            isHandlingStoredWork = false;
+            endObservation(Result.REFUSED, null);
+            entities.rejector()
+                    .rejectNoLease(finishCurrentInput(), activation.label(), "the handler's result was discarded");
+            throw new EntityFailure(
+                    activation, new IllegalStateException("its node lost its lease while a handler was running"));
+        }
+        isHandlingStoredWork = currentInput instanceof RequestDelivery delivery
+                ? !delivery.isFromCaller()
+                : currentInput instanceof Reminder
+                        || currentInput instanceof MessageRelay.SendOutcome
+                        || currentInput instanceof RepairCommand;
+        if (parked != null) {
+            BehaviorOutput effect = outputs.get(outputs.size() - 1);
+            parked.onHandlerReturned(
+                    currentInput, effect instanceof BehaviorOutput.Persist || effect instanceof BehaviorOutput.Save);
+        }
+        performOutputs(outputs);
+    }
+
+    /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
+    private void performOutputs(List<BehaviorOutput> outputs) {
+        isDeferringReply = outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply;
+        try {
+            encodedWrite = WriteEncoder.encode(
+                    outputs.get(outputs.size() - 1),
+                    entities.typeContext(),
+                    storage,
+                    this,
+                    observation,
+                    isHandlingAskOrTell());
+            for (int index = 0; index < outputs.size(); index++) {
+                outputs.get(index).dispatchTo(this);
+            }
+        } catch (DeliveryTracker.WriteAbortedException failed) {
+            onFail(new BehaviorOutput.Fail(failed.failure()));
+        } catch (ReleaseMismatchException reason) {
+            rollBackForRetry().postponeForRollout(reason, relay);
+        } catch (WriteBlockedException blocked) {
+            postponeBlockedInput(blocked);
+        } catch (Throwable thrown) { // Encoding runs user code, and so does starting a pipe.
+            onFail(new BehaviorOutput.Fail(thrown));
+        }
+        if (failure != null) {
+            throw new EntityFailure(activation, failure);
+        }
+        if (watchers != null) {
+            watchers.onChanged();
+        }
+    }
+
+    /**
+     * Postpones an input whose write is blocked. If waiting would deadlock, a reply is stored for later handling
+     * instead, and an erasure is rejected.
+     */
+    private void postponeBlockedInput(WriteBlockedException blocked) {
+        DeliveryTracker tracker = getOrCreateTracker();
+        if (currentInput instanceof MessageRelay.SendOutcome sendOutcome) {
+            discardEffects();
+            tracker.beginDeferredReply(getOrCreateRelay().toDeferredReply(sendOutcome));
+            performOutputs(behavior.storeDeliveryState());
+        } else if (currentInput instanceof RepairCommand command) {
+            discardEffects();
+            tracker.beginDeferredReply(getOrCreateRelay().toDeferredRejection(command));
+            performOutputs(behavior.storeDeliveryState());
+        } else if (blocked.isErasure()
+                && currentInput instanceof RequestDelivery
+                && !isHandlingAskOrTell()
+                && tracker.isInErasureCycle()) {
+            discardEffects();
+            performOutputs(behavior.rejectIdempotent(activation.label()
+                    + " cannot be erased, because its own stored messages are waiting for this erasure"));
+        } else {
+            rollBackForRetry().postponeForPendingMessages(blocked, getOrCreateRelay());
+        }
+    }
+
+    /** Undoes the handling of the current input, so that it can be tried again later. */
+    private InputRetry rollBackForRetry() {
+        discardEffects();
+        endObservation(Result.REFUSED, null);
+        Object input = currentInput;
+        finishCurrentInput();
+        return new InputRetry(input, activation, behavior, timers);
+    }
+
+    private void discardEffects() {
+        behavior.discardPendingWrite();
+        if (deferredReplies != null) {
+            deferredReplies.returnUnsentReplies();
+        }
+        if (parked != null) {
+            parked.onEffectsDiscarded(currentInput);
+        }
+        try {
+            storage.restoreCommittedState(this);
+        } catch (Throwable thrown) { // Constructors and accessors are user code.
+            onFail(new BehaviorOutput.Fail(thrown));
+            throw new EntityFailure(activation, thrown);
+        }
+    }
+
+    private void startWrite() {
+        EntityStorage.EncodedWrite encoded = encodedWrite;
+        if (encoded == null) {
+            throw new AssertionError(activation.label() + " started a write that was not encoded");
+        }
+        encodedWrite = null;
+        observation.recordWriteSize(encoded.bytes());
+        if (watchers != null) {
+            watchers.onWriteStarted(encoded.journalEntries());
+        }
+        if (relay == null) {
+            encoded.startAction().run();
+        } else {
+            relay.reminders().startWrite(encoded.startAction());
+        }
+        activation.onWriteStarted();
+    }
+
+    private ReplyTo currentReplyTo() {
+        return currentInput instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
+    }
+}

@@ -1,0 +1,107 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.core.delivery.ReplyRetention;
+import dev.muster.sharding.core.storage.RebuildLimiter;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.SizeEstimator;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The configuration and services that all entities of one type share on a node.
+ *
+ * @param behaviorFactory constructs the user's entity and returns its behavior
+ * @param messageLimit the maximum size of a request or a reply
+ * @param environment provides the clock and references to other entities
+ * @param rollout tracks whether another release also hosts this type
+ * @param features the features that all members support
+ * @param outboxSender delivers outbox messages
+ * @param retention how long stored replies are kept
+ * @param rebuildLimiter lets only one entity on the node replay a long event history at a time
+ */
+public record EntityTypeContext(
+        TypeProtocol protocol,
+        Supplier<EntityBehavior> behaviorFactory,
+        EntitySettings settings,
+        MessageLimit messageLimit,
+        EntityEnvironment environment,
+        RolloutGuard rollout,
+        ClusterFeatures features,
+        OutboxSender outboxSender,
+        ReplyRetention retention,
+        RebuildLimiter rebuildLimiter) {
+    public String typeName() {
+        return protocol.name();
+    }
+
+    /** Creates the behavior of a new entity instance, with its initial state. */
+    public EntityBehavior createBehavior(String entityId) {
+        EntityBehavior behavior = behaviorFactory.get();
+        behavior.open(entityId, environment);
+        return behavior;
+    }
+
+    public TypeStorage createStorage() {
+        return new TypeStorage(protocol, rollout, settings.snapshots(), rebuildLimiter);
+    }
+
+    /**
+     * Returns the payload to deliver for a request. An immutable request that is certainly within the size limit is
+     * passed as is. Any other is encoded, as it would be for a remote entity.
+     *
+     * @throws UnserializableMessage if the request is not in this type's protocol or cannot be encoded
+     */
+    public Object toLocalPayload(Object request) {
+        return protocol.isImmutableRequest(request.getClass()) && SizeEstimator.isCertainlySmall(request)
+                ? request
+                : encodeRequest(request);
+    }
+
+    /**
+     * Checks that a former owner cannot overwrite acknowledged writes of this type. Stored replies, the outbox, the
+     * inbox and reminders depend on that.
+     *
+     * @throws IllegalStateException if the journal fence is disabled for this type
+     */
+    public void requireJournalFence() {
+        if (protocol.isEventSourced() && !features.supportsJournalFence(typeName())) {
+            throw new IllegalStateException(typeName() + " cannot use once(...), stored messages or reminders: "
+                    + "muster.persistence.cassandra.stale-writes-found-at-recovery allows a former owner's "
+                    + "writes to replace acknowledged ones; remove the type from that list");
+        }
+    }
+
+    /** Encodes a reply, or returns the failure for its caller if that is impossible. */
+    EncodedReply encodeReply(Class<?> requestType, @Nullable Object value) {
+        try {
+            Cbor encoded = protocol.encodeReply(requestType, value);
+            messageLimit.requireFits("the reply to " + WireNames.displayName(requestType), encoded);
+            return EncodedReply.success(encoded);
+        } catch (UnserializableMessage unserializable) {
+            return EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(unserializable));
+        }
+    }
+
+    /** Encodes a request and checks it against the size limit. */
+    public EncodedValue encodeRequest(Object request) {
+        return requireFits(request, protocol.encodeRequest(request));
+    }
+
+    /** Returns an encoding of a request, or throws {@link UnserializableMessage} if it is too large to send. */
+    public EncodedValue requireFits(Object request, EncodedValue encoded) {
+        messageLimit.requireFits(WireNames.displayName(request.getClass()), encoded.cbor());
+        return encoded;
+    }
+}

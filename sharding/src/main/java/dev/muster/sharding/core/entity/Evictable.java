@@ -1,0 +1,21 @@
+package dev.muster.sharding.core.entity;
+
+/**
+ * The usage statistics of an active entity, as sampled by {@link PassivationPolicy}. Other threads update these values
+ * without synchronization; a slightly stale value or a lost increment is harmless.
+ */
+public interface Evictable {
+    /**
+     * Returns when the entity last received a request, had a running timer, or was activated. Races may move it back
+     * slightly.
+     */
+    long lastUsedNanos();
+
+    /** Returns the number of requests since activation. The count may overflow. */
+    int uses();
+
+    /**
+     * Returns whether the entity may be passivated now: it is fully active and has no pending work that would be lost.
+     */
+    boolean isEvictable();
+}

@@ -1,0 +1,50 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.RestartBackoff;
+
+/**
+ * The consecutive failures of an entity and its earliest restart time. Times are readings of one nanosecond clock with
+ * an arbitrary origin.
+ *
+ * <p>The backoff is binary exponential and has no jitter, because an entity does not contend with others. A failure
+ * extends the streak if it occurs within the maximum backoff after a restart and nothing was handled successfully in
+ * between. An entity that fails for one client in a hundred therefore always restarts immediately, while one that fails
+ * on every request restarts less and less often.
+ *
+ * @param count the number of consecutive failures
+ * @param restartAtNanos the earliest restart time; meaningless if {@code count} is 0
+ */
+public record FailureStreak(int count, long restartAtNanos) {
+    /** The streak of an entity that has not failed. */
+    public static final FailureStreak NONE = new FailureStreak(0, 0);
+
+    /**
+     * Returns the streak after another failure. The first failure allows an immediate restart, and later ones impose a
+     * backoff.
+     */
+    public FailureStreak withFailure(RestartBackoff backoff, long nowNanos) {
+        if (isExpired(backoff, nowNanos)) {
+            return new FailureStreak(1, nowNanos);
+        }
+        return new FailureStreak(count + 1, nowNanos + nextBackoffNanos(backoff));
+    }
+
+    public boolean canRestart(long nowNanos) {
+        return count == 0 || nowNanos - restartAtNanos >= 0;
+    }
+
+    /** Returns whether the last restart was so long ago that the next failure starts a new streak. */
+    public boolean isExpired(RestartBackoff backoff, long nowNanos) {
+        return count == 0 || nowNanos - restartAtNanos >= backoff.most().toNanos();
+    }
+
+    /** Returns the backoff for the next failure. It starts at the configured minimum and doubles up to the maximum. */
+    private long nextBackoffNanos(RestartBackoff backoff) {
+        long minNanos = backoff.least().toNanos();
+        long maxNanos = backoff.most().toNanos();
+        int doublings = count - 1;
+        return doublings >= Long.numberOfLeadingZeros(minNanos) - 1
+                ? maxNanos
+                : Math.min(minNanos << doublings, maxNanos);
+    }
+}

@@ -1,0 +1,28 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies all copies of one keyed request or stored message among the entities of a type.
+ *
+ * @param source the text of the idempotency key, or the origin of the message
+ * @param number the number of the message; 0 for an idempotency key
+ */
+record KeyedRequestId(String entityId, Object source, long number) {
+    /** A sender that has not sent a copy for this long has given up. It exceeds the longest backoff of an outbox. */
+    static final Duration MAX_RESEND_INTERVAL = Duration.ofSeconds(90);
+
+    /** Returns null for a request whose copies cannot be recognized. */
+    static @Nullable KeyedRequestId of(RequestDelivery delivery) {
+        if (delivery.key() instanceof IdempotencyKey key) {
+            return new KeyedRequestId(delivery.entityId(), key.text(), 0);
+        }
+        return delivery.key() instanceof OutboxMessageKey key
+                ? new KeyedRequestId(delivery.entityId(), key.origin(), key.number())
+                : null;
+    }
+}

@@ -1,0 +1,230 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.observation.EntityTypeObserver;
+import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.threads.EntityExecutor;
+import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Cancellable;
+import org.slf4j.Logger;
+import scala.concurrent.ExecutionContext;
+
+/**
+ * The services and state shared by the entities of one type on this node, including the passivation policy and the
+ * restart backoffs. Thread safe.
+ */
+public final class LocalEntities {
+    private static final Logger LOG = OneLineLogger.of(LocalEntities.class);
+    private static final int DEFAULT_MAX_QUEUED_REQUESTS = 100_000;
+    /** The maximum number of entities that are being activated for a scheduled wake-up at the same time. */
+    private static final int MAX_CONCURRENT_WAKEUPS = 64;
+
+    private final ActorSystem system;
+    private final Executor executor;
+    private final ExecutionContext entityDispatcher;
+    private final EntityExecutor.BlockingCallStarter blockingCalls;
+    private final Platform platform;
+    private final EntityTypeContext typeContext;
+    private final TypeStorage storage;
+    private final BooleanSupplier hasLease;
+    private final String nodeAddress;
+    private final EntityTypeObserver observer;
+    private final ShardingStats counters;
+    private final int maxQueuedRequests;
+    private final RestartTracker restartTracker;
+    private final RequestRejector rejector;
+    private final InputDispatcher inputDispatcher;
+    private final PassivationPolicy<Activation> passivation;
+    private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
+    private final Set<ShardHost> stoppingShards = ConcurrentHashMap.newKeySet();
+    private volatile long coarseNanos;
+
+    /**
+     * Creates the services for one entity type.
+     *
+     * @param hasLease returns whether the node's lease is valid at this moment
+     */
+    public LocalEntities(
+            ActorSystem system,
+            EntityTypeContext typeContext,
+            EntityExecutor threads,
+            BooleanSupplier hasLease,
+            String nodeAddress) {
+        this.nodeAddress = nodeAddress;
+        this.observer = Observers.of(system).forEntityType(typeContext.typeName());
+        this.system = system;
+        this.platform = Platform.of(system);
+        this.coarseNanos = platform.nanoTime();
+        this.blockingCalls = threads.blockingCalls(typeContext.typeName());
+        this.executor = threads.executor();
+        this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
+        this.typeContext = typeContext;
+        this.storage = typeContext.createStorage();
+        this.hasLease = hasLease;
+        this.counters = ShardingStats.of(system);
+        this.maxQueuedRequests =
+                Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
+        this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
+        this.rejector = new RequestRejector(counters, restartTracker, platform);
+        this.inputDispatcher = new InputDispatcher(typeContext, counters, rejector);
+        this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
+    }
+
+    EntityTypeContext typeContext() {
+        return typeContext;
+    }
+
+    Platform platform() {
+        return platform;
+    }
+
+    /** Returns whether the node has a lease, without which no entity may act. */
+    boolean hasLease() {
+        return hasLease.getAsBoolean();
+    }
+
+    String nodeAddress() {
+        return nodeAddress;
+    }
+
+    /** Returns the source of timers and spans for this entity type. */
+    public EntityTypeObserver observer() {
+        return observer;
+    }
+
+    OverdueWork overdueWork() {
+        return OverdueWork.of(system);
+    }
+
+    ShardingStats counters() {
+        return counters;
+    }
+
+    /** Creates the storage for a new instance of an entity. */
+    EntityStorage openStorage(Activation activation) {
+        return storage.open(activation, system);
+    }
+
+    Executor executor() {
+        return executor;
+    }
+
+    Runnable startBlockingCall(Runnable call) {
+        return blockingCalls.start(call);
+    }
+
+    Cancellable scheduleOnce(Duration delay, Runnable task) {
+        return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
+    }
+
+    RestartTracker restartTracker() {
+        return restartTracker;
+    }
+
+    /** Returns the semaphore that limits concurrent wake-ups across this type's shards. */
+    Semaphore wakeupPermits() {
+        return wakeupPermits;
+    }
+
+    RequestRejector rejector() {
+        return rejector;
+    }
+
+    InputDispatcher inputDispatcher() {
+        return inputDispatcher;
+    }
+
+    /**
+     * Starts monitoring a shard whose entities are being passivated, to log a warning if they miss the stop deadline.
+     */
+    void onShardStopping(ShardHost host) {
+        stoppingShards.add(host);
+    }
+
+    /**
+     * Returns the capacity of one entity's queue. It is at least the number of messages that a node may buffer while it
+     * locates a shard's owner.
+     */
+    int maxQueuedRequests() {
+        return maxQueuedRequests;
+    }
+
+    /** Returns the time of the last tick, which is a cheap approximation of {@link Platform#nanoTime}. */
+    long coarseNanos() {
+        return coarseNanos;
+    }
+
+    /** Advances the coarse clock and passivates idle entities. */
+    public void tick(long nowNanos) {
+        long lastTickNanos = coarseNanos; // Every use since the last tick carries this timestamp.
+        coarseNanos = nowNanos;
+        List<Activation> idle;
+        synchronized (passivation) {
+            idle = passivation.sweep(lastTickNanos);
+        }
+        idle.forEach(activation -> activation.tell(LifecycleCommand.EVICT));
+        warnAboutSlowShardStops(nowNanos);
+    }
+
+    /**
+     * Logs one warning for each shard whose entities have missed the stop deadline, which usually means that a handler
+     * is blocked.
+     */
+    private void warnAboutSlowShardStops(long nowNanos) {
+        Duration deadline = typeContext.settings().stopDeadline();
+        stoppingShards.removeIf(host -> {
+            boolean isLate = host.stoppingForNanos(nowNanos) >= deadline.toNanos();
+            if (isLate) {
+                LOG.warn(
+                        "{} have not stopped within [{}] ms; their handlers may be blocked, and "
+                                + "their shard cannot move until they stop",
+                        host.activeEntityLabels(),
+                        deadline.toMillis());
+            }
+            return isLate || host.activations().isEmpty();
+        });
+    }
+
+    /** Adds an entity to the passivation policy, and evicts others if the capacity is exceeded. */
+    EvictionEntry<Activation> onActivated(Activation activation) {
+        counters.activeEntities.increment();
+        EvictionEntry<Activation> entry;
+        List<Activation> evicted;
+        synchronized (passivation) {
+            entry = passivation.add(activation);
+            evicted = passivation.evictOverCapacity(platform.nanoTime());
+        }
+        evicted.forEach(other -> other.tell(LifecycleCommand.EVICT));
+        return entry;
+    }
+
+    /**
+     * Cancels the eviction of an entity if it has become busy since it was selected, and returns whether it stays
+     * active.
+     */
+    boolean tryCancelEviction(EvictionEntry<Activation> entry) {
+        synchronized (passivation) {
+            return passivation.tryCancelEviction(entry, coarseNanos);
+        }
+    }
+
+    /** Removes an entity from the passivation policy. */
+    void onDeactivated(EvictionEntry<Activation> entry) {
+        counters.activeEntities.decrement();
+        synchronized (passivation) {
+            passivation.remove(entry);
+        }
+    }
+}

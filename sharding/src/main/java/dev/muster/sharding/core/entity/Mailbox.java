@@ -1,0 +1,113 @@
+package dev.muster.sharding.core.entity;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lock-free FIFO queue with many producers and one consumer at a time. It is a linked stack (Treiber, "Systems
+ * Programming: Coping with Parallelism", 1986) that the consumer removes as a whole and reverses. The single field
+ * {@code head} holds both the messages and the scheduling state:
+ *
+ * <pre>
+ *   IDLE --enqueue--&gt; node --drain--&gt; null --enqueue--&gt; node ...
+ *    ^                                 |  \
+ *    +---------- trySetIdle -----------+   `--tryClose--&gt; CLOSED
+ * </pre>
+ *
+ * <p>The producer that replaces IDLE schedules the consumer. {@code trySetIdle} and {@code tryClose} fail if a message
+ * has arrived since the last drain, so no message can be lost: either the mailbox closes and the producer sees that, or
+ * the message is enqueued and the consumer keeps running.
+ */
+class Mailbox {
+    private static final MessageNode IDLE = new MessageNode("idle");
+    private static final MessageNode CLOSED = new MessageNode("closed");
+    private static final VarHandle HEAD = findHeadHandle();
+
+    private volatile @Nullable MessageNode head = IDLE;
+
+    enum EnqueueResult {
+        /** The message was enqueued in an idle mailbox, so the caller must schedule the consumer. */
+        NEEDS_SCHEDULING,
+        /** The message was enqueued, and the consumer is already scheduled or running. */
+        ALREADY_SCHEDULED,
+        /** The message was not enqueued, because the mailbox is permanently closed. */
+        CLOSED
+    }
+
+    /** A list node. After {@link #drain}, {@code next} points to the message that arrived after this one. */
+    static final class MessageNode {
+        private final Object message;
+        private @Nullable MessageNode next;
+
+        private MessageNode(Object message) {
+            this.message = message;
+        }
+
+        Object message() {
+            return message;
+        }
+
+        @Nullable
+        MessageNode next() {
+            return next;
+        }
+    }
+
+    /** Adds a message. Thread safe. */
+    final EnqueueResult enqueue(Object message) {
+        MessageNode node = new MessageNode(message);
+        while (true) {
+            MessageNode previous = head;
+            if (previous == CLOSED) {
+                return EnqueueResult.CLOSED;
+            }
+            node.next = previous == IDLE ? null : previous;
+            if (HEAD.compareAndSet(this, previous, node)) {
+                return previous == IDLE ? EnqueueResult.NEEDS_SCHEDULING : EnqueueResult.ALREADY_SCHEDULED;
+            }
+        }
+    }
+
+    /** Returns whether the mailbox is empty and its consumer is not scheduled. Thread safe; the result may be stale. */
+    final boolean isIdle() {
+        return head == IDLE;
+    }
+
+    /**
+     * Removes all messages and returns them as a list, oldest first, or returns null if there are none. Only the
+     * running consumer may call this.
+     */
+    final @Nullable MessageNode drain() {
+        MessageNode latest = head == null ? null : (MessageNode) HEAD.getAndSet(this, null);
+        MessageNode first = null;
+        while (latest != null) {
+            MessageNode earlier = latest.next;
+            latest.next = first;
+            first = latest;
+            latest = earlier;
+        }
+        return first;
+    }
+
+    /**
+     * Marks the drained mailbox as idle, unless a message has arrived. Only the consumer may call this, and after a
+     * success another thread may run it.
+     */
+    final boolean trySetIdle() {
+        return HEAD.compareAndSet(this, null, IDLE);
+    }
+
+    /** Permanently closes the drained mailbox, unless a message has arrived. Only the consumer may call this. */
+    final boolean tryClose() {
+        return HEAD.compareAndSet(this, null, CLOSED);
+    }
+
+    private static VarHandle findHeadHandle() {
+        try {
+            return MethodHandles.lookup().findVarHandle(Mailbox.class, "head", MessageNode.class);
+        } catch (ReflectiveOperationException impossible) {
+            throw new LinkageError("Failed to look up the field Mailbox.head", impossible);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.foundation.observation.EntityMdc;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Processes its own mailbox on an executor, on one thread at a time. The thread that enqueues a message in an idle
+ * mailbox schedules the runner. When the mailbox is empty, the runner becomes idle, or closes the mailbox permanently
+ * if it is no longer needed.
+ */
+abstract class MailboxRunner extends Mailbox implements Runnable, EntityMdc.LoggedEntity {
+    /** After this many messages the runner yields its thread, for fairness to other entities. */
+    private static final int MAX_MESSAGES_PER_RUN = 32;
+
+    private final Executor executor;
+    private @Nullable MessageNode remaining;
+
+    MailboxRunner(Executor executor) {
+        this.executor = executor;
+    }
+
+    /** Handles one message. Must not throw, or the mailbox would never be scheduled again. */
+    abstract void receive(Object message);
+
+    /** Called just before all queued messages are removed from the mailbox. */
+    abstract void beforeDrain();
+
+    /** Returns whether the runner has no state to keep, so that its mailbox may close once it is empty. */
+    abstract boolean canCloseWhenEmpty();
+
+    abstract void onMailboxClosed();
+
+    /** Enqueues a message and schedules the runner if needed. Returns false if the mailbox is closed. Thread safe. */
+    public final boolean tell(Object message) {
+        EnqueueResult result = enqueue(message);
+        if (result == EnqueueResult.NEEDS_SCHEDULING) {
+            executor.execute(this);
+        }
+        return result != EnqueueResult.CLOSED;
+    }
+
+    @Override
+    public final void run() {
+        EntityMdc mdc = EntityMdc.enter(this);
+        try {
+            processMessages();
+        } finally {
+            mdc.exit();
+        }
+    }
+
+    private void processMessages() {
+        MessageNode next = remaining == null ? drainMailbox() : remaining;
+        for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
+            receive(next.message());
+            next = next.next() == null ? drainMailbox() : next.next();
+        }
+        remaining = next;
+        if (next != null || !(canCloseWhenEmpty() ? tryCloseAndNotify() : trySetIdle())) {
+            executor.execute(this);
+        }
+    }
+
+    private @Nullable MessageNode drainMailbox() {
+        beforeDrain();
+        return drain();
+    }
+
+    private boolean tryCloseAndNotify() {
+        boolean isClosed = tryClose();
+        if (isClosed) {
+            onMailboxClosed();
+        }
+        return isClosed;
+    }
+}

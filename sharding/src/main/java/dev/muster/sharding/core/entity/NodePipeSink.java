@@ -1,0 +1,67 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.foundation.observation.EntityMdc;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import java.time.Duration;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Puts the result of a pipe into the entity's mailbox.
+ *
+ * @param instance the instance that started the pipe
+ * @param instanceNumber the number of that instance in its activation
+ * @param resendInterval the time within which the parked request that started it is resent; null if there is none
+ * @param span covers the wait for the pipe; null if it is not traced
+ */
+record NodePipeSink(
+        EntityInstance instance,
+        Activation activation,
+        LocalEntities entities,
+        int instanceNumber,
+        @Nullable Duration resendInterval,
+        @Nullable ObservedActivity span)
+        implements PipeSink {
+
+    void start(BehaviorOutput.Pipe pipe) {
+        runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
+    }
+
+    @Override
+    public void accept(Supplier<Object> request) {
+        if (span != null) {
+            span.end(Result.SUCCESS, null);
+        }
+        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false);
+        if (!entities.typeContext().environment().tryRedirectPipeResult(result) && !activation.tell(result)) {
+            entities.counters().undeliveredRequests.increment();
+        }
+    }
+
+    @Override
+    public Runnable runBlocking(Runnable work) {
+        return entities.startBlockingCall(() -> {
+            EntityMdc mdc = EntityMdc.enter(activation);
+            try {
+                runInSpan(work);
+            } finally {
+                mdc.exit();
+            }
+        });
+    }
+
+    @Override
+    public boolean isInstanceStopped() {
+        return !activation.isCurrent(instance);
+    }
+
+    private void runInSpan(Runnable work) {
+        ActiveObservation.of(span).runInScope(() -> {
+            work.run();
+            return work;
+        });
+    }
+}

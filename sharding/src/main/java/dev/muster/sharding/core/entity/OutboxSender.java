@@ -1,0 +1,37 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Delivers outbox messages to their receivers, and encodes and decodes those messages and their replies. */
+public interface OutboxSender {
+    /** Makes one delivery attempt. The stage completes with the reply, or fails as an ask does. */
+    CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key);
+
+    /**
+     * Asks the sender of a message whether it is settled, that is, will never be sent again. The result is false if the
+     * sender does not reply.
+     */
+    CompletionStage<Boolean> queryIsSettled(HandledMessage message);
+
+    /** Returns whether any member hosts an entity type. */
+    boolean isHosted(String typeName);
+
+    /** Encodes the reply to a message. */
+    Cbor encodeReply(OutgoingMessage message, @Nullable Object reply);
+
+    /** Reverses {@link #encodeReply}. */
+    @Nullable
+    Object decodeReply(OutgoingMessage message, Cbor reply);
+
+    /**
+     * Decodes an outbox message into the request object that was sent.
+     *
+     * @throws RuntimeException if this node cannot decode it
+     */
+    Object decodeMessage(OutgoingMessage message);
+}

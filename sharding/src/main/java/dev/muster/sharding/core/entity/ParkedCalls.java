@@ -1,0 +1,57 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.PipeSink;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The work toward the replies to one instance's parked requests: the pipes that their handlers have started, and the
+ * pipes and one-time timers that follow from those. While any is running, handling a request anew may repeat its work.
+ *
+ * <p>The work is not attributed to single requests, because the result for one may start the call for the next. Not
+ * thread safe.
+ */
+final class ParkedCalls {
+    private final Set<PipeSink> pipes = Collections.newSetFromMap(new IdentityHashMap<>(2));
+    private final Set<String> timerKeys = new HashSet<>(2);
+
+    /** The latest pipe result or timer that belongs to this work. */
+    private @Nullable Object continuation;
+
+    /** Returns whether the pipes and timers of an input's handler belong to this work. */
+    @SuppressWarnings("ReferenceEquality") // two timers may have equal messages
+    boolean isContinuedBy(@Nullable Object input) {
+        return input != null && input == continuation;
+    }
+
+    void onPipeStarted(PipeSink pipe) {
+        pipes.add(pipe);
+    }
+
+    void onPipeEnded(PipeSink pipe, Object result) {
+        if (pipes.remove(pipe)) {
+            continuation = result;
+        }
+    }
+
+    void onTimerStarted(String key) {
+        timerKeys.add(key);
+    }
+
+    void onTimerFired(String key, Object input) {
+        if (timerKeys.remove(key)) {
+            continuation = input;
+        }
+    }
+
+    void onTimerCanceled(String key) {
+        timerKeys.remove(key);
+    }
+
+    boolean isAnyRunning() {
+        return !pipes.isEmpty() || !timerKeys.isEmpty();
+    }
+}

@@ -1,0 +1,434 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.KeyRefusal;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyed requests and stored messages whose replies one entity instance has deferred. Senders resend them every
+ * few seconds, and each copy joins the parked request instead of running the handler.
+ *
+ * <p>A reply is sent once it is both <em>released</em>, because the code that gave it has succeeded, and stored. It is
+ * stored with the write of the handler that gave it. If there is no such write, as in {@code thenRun}, the activation
+ * starts one before its next input. From then on the delivery state answers further copies.
+ *
+ * <p>Not thread safe, except for {@link #isAwaited}: the instance owns it.
+ */
+final class ParkedRequests {
+    /** The oldest copy beyond this number is dropped. If its sender still waits, it sends another one. */
+    private static final int MAX_COPIES = 16;
+
+    /** Further replies are left to the next write. */
+    private static final int MAX_REPLY_BYTES_PER_WRITE = 1 << 20;
+
+    private final Activation activation;
+    private final EntityBehavior behavior;
+    private final EntityTypeContext typeContext;
+
+    /** The requests by {@link KeyedRequestId#source}, oldest first. An outbox sends one message at a time. */
+    private final Map<Object, Parked> bySource = new LinkedHashMap<>();
+
+    /** The requests that have a reply which has not been sent. */
+    private final Set<Parked> answered = new LinkedHashSet<>();
+
+    /** The requests whose reply was taken back, each with the identity of the postponed input that had given it. */
+    private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
+
+    private final List<Parked> inWrite = new ArrayList<>();
+    private final ParkedCalls calls = new ParkedCalls();
+    private long lastCopyNanos;
+
+    /** When an erasure first had to wait for {@link #calls}; null if none has. */
+    private @Nullable Long erasureBlockedNanos;
+
+    /** The mailbox message for a reply that was given outside the entity's own code. */
+    record LateReply(Runnable action) {}
+
+    ParkedRequests(Activation activation, EntityBehavior behavior, EntityTypeContext typeContext) {
+        this.activation = activation;
+        this.behavior = behavior;
+        this.typeContext = typeContext;
+    }
+
+    ParkedCalls calls() {
+        return calls;
+    }
+
+    void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        queue.addKeyed(register(new Parked(id, queue, delivery.key(), requestType), delivery));
+    }
+
+    /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
+    void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery, Object request) {
+        Parked parked = new Parked(unstored.id(), new DeferredReplyQueue(), unstored.key(), unstored.requestType());
+        EncodedReply refusal = parked.checkReuse(delivery, request);
+        if (refusal == null) {
+            register(parked, delivery).setReply(null, unstored.reply());
+            parked.release();
+        } else {
+            activation.unstoredReplies().add(unstored);
+            delivery.replyTo().replyEncoded(refusal);
+        }
+    }
+
+    private Parked register(Parked parked, RequestDelivery delivery) {
+        Parked replaced = bySource.get(parked.id.source());
+        if (replaced != null) {
+            replaced.returnForRetry("has received a later message");
+        } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
+            bySource.values().iterator().next().failOverloaded();
+        }
+        bySource.put(parked.id.source(), parked);
+        parked.join(delivery);
+        return parked;
+    }
+
+    /** Returns true if a request has joined a parked one or has been refused, and false if it is not a copy. */
+    boolean tryJoin(RequestDelivery delivery, Object request) {
+        KeyedRequestId id = KeyedRequestId.of(delivery);
+        Parked parked = id == null ? null : bySource.get(id.source());
+        if (id == null || parked == null) {
+            return false;
+        }
+        if (id.number() > parked.id.number()) {
+            parked.isSuperseded = true;
+            return false;
+        }
+
+        EncodedReply refusal = id.number() < parked.id.number()
+                ? EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED)
+                : parked.checkReuse(delivery, request);
+        if (refusal == null) {
+            parked.join(delivery);
+        } else {
+            delivery.replyTo().replyEncoded(refusal);
+        }
+        if (requeued.containsKey(parked) && parked.canBeHandledAnew()) {
+            parked.returnForRetry("has discarded the write that its reply depended on");
+        }
+        return true;
+    }
+
+    /** Returns whether a caller's request has the key of a parked one, so that it will not reach a handler. */
+    boolean hasKeyOf(RequestDelivery delivery) {
+        return delivery.key() instanceof IdempotencyKey key && bySource.containsKey(key.text());
+    }
+
+    /** Returns whether a sender is still resending a parked request. Thread safe; the result may be stale. */
+    boolean isAwaited() {
+        return !bySource.isEmpty() && !isLongAgo(lastCopyNanos);
+    }
+
+    private boolean isLongAgo(long nanos) {
+        return activation.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
+    }
+
+    /**
+     * Throws if an erasure should wait for a running call, whose result it would drop. It waits briefly, except for a
+     * stored message, whose sender cannot give up. Even then the wait is brief if the erasing handler has a
+     * {@code thenRun} action, which may be what ends the call.
+     */
+    void requireErasable() {
+        if (!hasUnansweredCall()) {
+            return;
+        }
+        if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
+            erasureBlockedNanos = activation.platform().nanoTime();
+        }
+        long endNanos = erasureBlockedNanos + Backlog.HAND_OFF_GRACE_NANOS;
+        boolean mayEndCall = behavior.hasAfterCommitActions();
+        BooleanSupplier isOver = () -> !hasUnansweredCall()
+                || (activation.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
+        if (!isOver.getAsBoolean()) {
+            throw new WriteBlockedException("a parked request is waiting for its pipe", true, isOver);
+        }
+    }
+
+    private boolean hasUnansweredMessage() {
+        return bySource.values().stream()
+                .anyMatch(parked -> parked.key instanceof OutboxMessageKey && !answered.contains(parked));
+    }
+
+    private boolean hasUnansweredCall() {
+        return calls.isAnyRunning() && isAwaited() && answered.size() < bySource.size();
+    }
+
+    boolean hasRepliesToStore() {
+        return !answered.isEmpty() && answered.stream().anyMatch(Parked::isStorable);
+    }
+
+    /** Adds the replies that have been given to the write that the tracker has prepared. */
+    void addRepliesTo(DeliveryTracker tracker) {
+        inWrite.clear();
+        List<StoredReply> replies = new ArrayList<>();
+        List<DeliveryEntry> messages = new ArrayList<>();
+        long bytes = 0;
+        for (Parked parked : answered) {
+            if (bytes < MAX_REPLY_BYTES_PER_WRITE && parked.isStorable()) {
+                EncodedReply reply = parked.encodeReply();
+                bytes += reply.value().size() + reply.text().length();
+                inWrite.add(parked);
+                if (parked.key instanceof IdempotencyKey key) {
+                    replies.add(new StoredReply(
+                            key,
+                            WireNames.nameOf(parked.requestType),
+                            activation.platform().currentTimeMillis(),
+                            reply));
+                } else if (parked.key instanceof OutboxMessageKey key) {
+                    messages.add(new HandledMessage(key.origin(), key.number(), reply));
+                }
+            }
+        }
+        if (!inWrite.isEmpty()) {
+            tracker.addToPendingWrite(replies, messages);
+        }
+    }
+
+    void onWriteCommitted() {
+        for (Parked parked : inWrite) {
+            parked.isStored = true;
+            if (parked.isReleased) {
+                parked.sendReply();
+            }
+        }
+        inWrite.clear();
+    }
+
+    /**
+     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. While a call is
+     * running, the other requests fail with an unknown outcome, because the new entity would repeat their work.
+     */
+    void onErased() {
+        answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
+        if (calls.isAnyRunning()) {
+            EncodedReply failure = EncodedReply.failure(
+                    ReplyStatus.ENTITY_FAILED,
+                    activation.label()
+                            + " was erased while a call for this request was running; its outcome is unknown");
+            List.copyOf(bySource.values()).forEach(parked -> parked.failForGood(failure));
+        }
+    }
+
+    /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
+    void onEffectsDiscarded(@Nullable Object input) {
+        inWrite.clear();
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
+        setRewritten(input, false);
+    }
+
+    /** Is called after each handler, before its outputs are performed or discarded. */
+    void onHandlerReturned(@Nullable Object input, boolean isWriting) {
+        setRewritten(input, isWriting);
+    }
+
+    private void setRewritten(@Nullable Object input, boolean isRewritten) {
+        Object identity = requeued.isEmpty() ? null : identityOf(input);
+        requeued.forEach((parked, postponed) -> {
+            if (identity != null && identity.equals(postponed)) {
+                parked.isRewritten = isRewritten;
+            }
+        });
+    }
+
+    private static @Nullable Object identityOf(@Nullable Object input) {
+        return input instanceof RequestDelivery delivery && delivery.key() != null
+                ? KeyedRequestId.of(delivery)
+                : input;
+    }
+
+    /** Returns all requests to their senders for a retry, because the instance is stopping. */
+    void close() {
+        answered.stream()
+                .filter(parked -> parked.isReleased)
+                .map(given -> new UnstoredReplies.Entry(given.id, given.key, given.requestType, given.encodeReply()))
+                .forEach(activation.unstoredReplies()::add);
+        List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry("was stopped before it replied"));
+    }
+
+    private final class Parked implements DeferredReplyQueue.Caller {
+        private final KeyedRequestId id;
+        private final @Nullable DeliveryKey key;
+        private final DeferredReplyQueue queue;
+        private final Class<?> requestType;
+
+        /** Empty once the request has ended. */
+        private final Deque<RequestDelivery> copies = new ArrayDeque<>(2);
+
+        private @Nullable Object value;
+        private @Nullable EncodedReply encodedReply;
+        private boolean isReleased;
+        private boolean isStored;
+
+        /** Whether the postponed handler that had replied has run again, and has written without replying. */
+        private boolean isRewritten;
+
+        private long requeuedNanos;
+
+        /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
+        private boolean isSuperseded;
+
+        Parked(KeyedRequestId id, DeferredReplyQueue queue, @Nullable DeliveryKey key, Class<?> requestType) {
+            this.id = id;
+            this.key = key;
+            this.queue = queue;
+            this.requestType = requestType;
+        }
+
+        @Nullable
+        EncodedReply checkReuse(RequestDelivery delivery, Object request) {
+            return key instanceof IdempotencyKey first
+                    ? KeyRefusal.checkReuse(
+                            typeContext.protocol(), first, WireNames.nameOf(requestType), delivery, request)
+                    : null;
+        }
+
+        void join(RequestDelivery delivery) {
+            copies.removeIf(
+                    copy -> copy.replyTo().isFinished() || copy.replyTo().remainingMillis() == 0);
+            if (copies.size() == MAX_COPIES) {
+                copies.remove();
+            }
+            copies.add(delivery);
+            lastCopyNanos = activation.platform().nanoTime();
+        }
+
+        @Override
+        public void reply(@Nullable Object reply) {
+            complete(reply, null);
+        }
+
+        @Override
+        public void reject(String reason) {
+            complete(null, EncodedReply.failure(ReplyStatus.REJECTED, reason));
+        }
+
+        @Override
+        public void failOverloaded() {
+            send(EncodedReply.failure(
+                    ReplyStatus.OVERLOADED,
+                    activation.label() + " has more than " + DeferredReplyQueue.MAX_KEYED
+                            + " keyed requests waiting for a deferred reply"));
+        }
+
+        private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {
+            if (behavior.tryDeferSend(this::release)) {
+                setReply(reply, rejection);
+            } else {
+                activation.tell(new LateReply(() -> {
+                    setReply(reply, rejection);
+                    release();
+                }));
+            }
+        }
+
+        private void setReply(@Nullable Object reply, @Nullable EncodedReply encoded) {
+            if (!copies.isEmpty()) {
+                value = reply;
+                encodedReply = encoded;
+                requeued.remove(this);
+                answered.add(this);
+            }
+        }
+
+        private void release() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            isReleased = true;
+            if (isStored || isSuperseded || encodeReply().status() == ReplyStatus.UNSERIALIZABLE) {
+                sendReply();
+            }
+        }
+
+        /**
+         * Returns whether to give up on a reply that was taken back, because the postponed handler may have dropped its
+         * reference to the queue.
+         */
+        boolean canBeHandledAnew() {
+            return !calls.isAnyRunning() && (isRewritten || isLongAgo(requeuedNanos));
+        }
+
+        void failForGood(EncodedReply failure) {
+            activation.shareFinalOutcome(copies.getLast(), requestType, failure);
+            send(failure);
+        }
+
+        void requeue(@Nullable Object input) {
+            answered.remove(this);
+            requeued.put(this, identityOf(input));
+            isRewritten = false;
+            requeuedNanos = activation.platform().nanoTime();
+            queue.addKeyed(this);
+        }
+
+        EncodedReply encodeReply() {
+            if (encodedReply == null) {
+                encodedReply = typeContext.encodeReply(requestType, value);
+                value = null;
+            }
+            return encodedReply;
+        }
+
+        /** A reply that another release could not read waits for the end of the rollout. */
+        boolean isStorable() {
+            return !isStored
+                    && !isSuperseded
+                    && encodeReply().status() != ReplyStatus.UNSERIALIZABLE
+                    && (key instanceof IdempotencyKey
+                            ? typeContext.features().supportsStoredReplies()
+                            : typeContext.features().supportsOutboxAndReminders())
+                    && ReleaseGate.isReadableReply(typeContext, requestType, encodeReply());
+        }
+
+        void sendReply() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            RequestDelivery latest = copies.getLast();
+            if (!isStored || (key instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
+                activation.shareOutcome(latest, requestType, encodeReply());
+            }
+            send(encodeReply());
+        }
+
+        void send(EncodedReply reply) {
+            end().forEach(copy -> copy.replyTo().replyEncoded(reply));
+        }
+
+        void returnForRetry(String reason) {
+            end().forEach(copy -> copy.replyTo().requestRetry(copy, copy.label() + " " + reason));
+        }
+
+        private List<RequestDelivery> end() {
+            bySource.remove(id.source(), this);
+            answered.remove(this);
+            requeued.remove(this);
+            queue.removeKeyed(this);
+            List<RequestDelivery> waiting = List.copyOf(copies);
+            copies.clear();
+            return waiting;
+        }
+    }
+}

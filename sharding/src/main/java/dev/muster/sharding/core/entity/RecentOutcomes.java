@@ -1,0 +1,144 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the outcome of a keyed request or stored message to its other copies, where a stored reply may not. A failed
+ * handler and an erasure store no reply. A reply that came too late for its attempt can be erased or evicted before the
+ * next attempt is handled. In each case, a copy that was resent during a slow handler would run that handler again.
+ *
+ * <p>An outcome answers the copies that were queued when it arose. If none of them still had a waiting sender, it also
+ * answers the next one. Later requests with the key run the handler, because their sender has chosen to try again.
+ *
+ * <p>There is one for each shard, because an erasure ends the activation. Thread safe, provided that only an entity's
+ * activation passes its requests.
+ */
+final class RecentOutcomes {
+    /** Outcomes beyond this number reach only the copies that are already queued. */
+    private static final int MAX_RETAINED = DeferredReplyQueue.MAX_KEYED;
+
+    /** A reply to an attempt with less time than this may arrive too late. */
+    private static final long REPLY_MARGIN_MILLIS = 50;
+
+    /** Longer than the longest pause between two attempts of {@code once}. */
+    static final Duration CALLER_RETENTION = Duration.ofSeconds(3);
+
+    private final LocalEntities entities;
+    private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();
+
+    /** One outcome. It is also the mailbox message that marks the end of the copies that were queued. */
+    static final class Entry {
+        private final KeyedRequestId id;
+        private final @Nullable DeliveryKey key;
+        private final Class<?> requestType;
+        private final EncodedReply reply;
+        private boolean hasReachedSender;
+        private boolean isQueuePassed;
+        private boolean isFinal;
+        private volatile boolean isResent;
+
+        private Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {
+            this.id = id;
+            this.key = key;
+            this.requestType = requestType;
+            this.reply = reply;
+        }
+
+        /** Keeps the failure of a stored message until its sender has stopped resending it. */
+        Entry makeFinal() {
+            isFinal = key instanceof OutboxMessageKey;
+            return this;
+        }
+
+        /** An outbox that restarts fetches a reply again, and never means to repeat a message that has succeeded. */
+        private boolean expectsCopies() {
+            return isFinal
+                    || !hasReachedSender
+                    || (key instanceof OutboxMessageKey && reply.status() == ReplyStatus.SUCCESS);
+        }
+    }
+
+    RecentOutcomes(LocalEntities entities) {
+        this.entities = entities;
+    }
+
+    /** Records the outcome that a request is about to get. The activation must put the result into its mailbox. */
+    Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
+        Entry entry =
+                new Entry(Objects.requireNonNull(KeyedRequestId.of(delivery)), delivery.key(), requestType, reply);
+        entry.hasReachedSender = isAwaited(delivery);
+        entries.put(entry.id, entry);
+        return entry;
+    }
+
+    /** Answers a request if it is a copy of one that has an outcome here. */
+    boolean tryAnswer(RequestDelivery delivery) {
+        KeyedRequestId id = delivery.key() == null || entries.isEmpty() ? null : KeyedRequestId.of(delivery);
+        Entry entry = id == null ? null : entries.get(id);
+        if (entry == null || isKeyReused(entry, delivery) || isLaterCall(entry, delivery)) {
+            return false;
+        }
+        entry.hasReachedSender |= isAwaited(delivery);
+        entry.isResent = true;
+        if (!entry.expectsCopies() && entry.isQueuePassed) {
+            entries.remove(entry.id, entry);
+        }
+        delivery.replyTo().replyEncoded(entry.reply);
+        return true;
+    }
+
+    void onQueuePassed(Entry entry) {
+        entry.isQueuePassed = true;
+        if (!entry.expectsCopies() || entries.size() > MAX_RETAINED) {
+            entries.remove(entry.id, entry);
+        } else {
+            scheduleRemoval(entry);
+        }
+    }
+
+    private void scheduleRemoval(Entry entry) {
+        entry.isResent = false;
+        entities.scheduleOnce(
+                entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL, () -> {
+                    if (entry.isFinal && entry.isResent) {
+                        scheduleRemoval(entry);
+                    } else {
+                        entries.remove(entry.id, entry);
+                    }
+                });
+    }
+
+    private static boolean isLaterCall(Entry entry, RequestDelivery delivery) {
+        return entry.isQueuePassed && delivery.key() instanceof IdempotencyKey key && !key.equals(entry.key);
+    }
+
+    private boolean isKeyReused(Entry entry, RequestDelivery delivery) {
+        String name = delivery.request() instanceof EncodedValue encoded
+                ? EntitySchema.stripVersion(encoded.name())
+                : WireNames.nameOf(delivery.request().getClass());
+        return delivery.key() instanceof IdempotencyKey key
+                && entry.key instanceof IdempotencyKey first
+                && (key.hasOtherContentThan(first)
+                        || !entities.typeContext().protocol().isSameRequest(name, entry.requestType));
+    }
+
+    /** Returns whether a reply to this copy would still reach its sender. */
+    static boolean isAwaited(RequestDelivery delivery) {
+        long millis = delivery.replyTo().remainingMillis();
+        return !delivery.replyTo().isFinished() && (millis < 0 || millis > REPLY_MARGIN_MILLIS);
+    }
+}

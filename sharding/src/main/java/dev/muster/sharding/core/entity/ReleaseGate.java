@@ -1,0 +1,97 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delays a write whose outbox messages, reminders or stored replies another release could not read. Events and states
+ * are checked when they are encoded.
+ */
+final class ReleaseGate {
+    private ReleaseGate() {}
+
+    /**
+     * Checks a workflow's state. An earlier version of Muster would ignore its flow instead of failing to read it, so
+     * comparing the value with that version's schema finds nothing.
+     *
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
+     */
+    static void checkWorkflowState(EntityTypeContext typeContext, Object state) {
+        if (state instanceof WorkflowState<?> workflow
+                && workflow.progress().isBetweenSteps()
+                && !typeContext.features().supportsOpenWorkflowSteps()) {
+            throw new ReleaseMismatchException(
+                    "an earlier version of Muster is running, and cannot continue a workflow whose next step is open: "
+                            + workflow.progress().trouble());
+        }
+        if (state instanceof WorkflowState<?> workflow && workflow.flow() != null) {
+            EntitySchema reader = typeContext.rollout().readerSchema();
+            if (!typeContext.features().supportsWorkflowGraphs()
+                    || (reader != null && !reader.supportsWorkflowGraphs())) {
+                throw new ReleaseMismatchException(
+                        "an earlier version of Muster is running or may be rolled back to, and cannot continue a workflow with loops, failure transitions, branches or children");
+            }
+        }
+    }
+
+    /**
+     * Checks the messages and reminders that a handler created. Those that are only stored again were checked before.
+     *
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
+     */
+    static void checkRequests(EntityTypeContext typeContext, List<DeliveryEntry> requested) {
+        RolloutGuard rollout = typeContext.rollout();
+        if (!rollout.hasOtherReleases()) {
+            return;
+        }
+        String type = typeContext.typeName();
+        for (DeliveryEntry entry : requested) {
+            if (entry instanceof DeliveryEntry.OutgoingMessage message) {
+                rollout.requireReadableRequest(type, message.to().type(), message.message());
+            } else if (entry instanceof DeliveryEntry.Reminder reminder) {
+                rollout.requireReadableRequest(type, type, reminder.request());
+            }
+        }
+    }
+
+    /**
+     * Checks the stored reply among a write's changes to the delivery state.
+     *
+     * @param requestType the class of the request whose reply is stored; null if there is none
+     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
+     */
+    static void checkReply(EntityTypeContext typeContext, DeliveryRecord changes, @Nullable Class<?> requestType) {
+        if (requestType != null && typeContext.rollout().hasOtherReleases()) {
+            changes.replies().forEach(storedReply -> checkReply(typeContext, requestType, storedReply.answer()));
+            for (DeliveryEntry entry : changes.entries()) {
+                if (entry instanceof DeliveryEntry.HandledMessage handled) {
+                    checkReply(typeContext, requestType, handled.answer());
+                }
+            }
+        }
+    }
+
+    private static void checkReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
+        if (answer.status() == ReplyStatus.SUCCESS) {
+            typeContext.rollout().requireReadableReply(typeContext.protocol(), request, answer.value());
+        }
+    }
+
+    /** Returns whether every release can read a deferred reply. */
+    static boolean isReadableReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
+        try {
+            checkReply(typeContext, request, answer);
+            return true;
+        } catch (ReleaseMismatchException unreadable) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Tracks when the reminders of one entity instance are due, postponed or blocked, and keeps the entity's entry in the
+ * shard's wake-up schedule up to date. {@link ReminderRunner} fires them. Not thread safe.
+ */
+final class ReminderSchedule {
+    private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
+
+    private final Activation activation;
+    private final DeliveryTracker tracker;
+    /** The time that this instance has registered in the wake-up schedule. */
+    private long registeredMillis = WakeupSchedule.NEVER;
+    /** The reminders whose writes are blocked by pending outbox messages. Null until there is one. */
+    private @Nullable Map<Reminder, WriteBlockedException> blocked;
+
+    private boolean hasLoggedBlocked;
+
+    ReminderSchedule(Activation activation, DeliveryTracker tracker) {
+        this.activation = activation;
+        this.tracker = tracker;
+    }
+
+    /** Starts a write, after registering a wake-up if the write adds work that needs an earlier one. */
+    void startWrite(Runnable write) {
+        long wakeupMillis =
+                tracker.pendingWriteWakeupMillis(activation.platform().currentTimeMillis());
+        if (wakeupMillis < registeredMillis) {
+            activation.registerWakeupThenWrite(wakeupMillis, () -> {
+                registeredMillis = wakeupMillis;
+                write.run();
+            });
+        } else {
+            write.run();
+        }
+    }
+
+    /** Registers the wake-up for recovered work again, in case the wake-up schedule has lost it. */
+    void restoreWakeup() {
+        long wakeupMillis = nextWakeupMillis();
+        if (wakeupMillis != WakeupSchedule.NEVER) {
+            activation.ensureWakeup(wakeupMillis);
+        }
+    }
+
+    /** Replaces the entity's entry in the wake-up schedule with the time of its next work. */
+    void updateWakeup() {
+        registeredMillis = nextWakeupMillis();
+        activation.rescheduleWakeup(registeredMillis);
+    }
+
+    /** Avoids a wake-up for work that has been done since it was registered. Requires a node lease. */
+    void beforePassivation() {
+        if (registeredMillis != WakeupSchedule.NEVER) {
+            updateWakeup();
+        }
+    }
+
+    boolean isAnyDue() {
+        return firstDue() != null;
+    }
+
+    @Nullable
+    Reminder firstDue() {
+        Reminders reminders = tracker.reminders();
+        return reminders == null
+                ? null
+                : reminders.firstDue(activation.platform().currentTimeMillis());
+    }
+
+    void postpone(Reminder reminder, Duration delay, Throwable cause) {
+        Reminders reminders = tracker.reminders();
+        if (reminders != null) {
+            reminders.postponeUntil(reminder, activation.platform().currentTimeMillis() + delay.toMillis());
+            activation
+                    .deliveryProgress()
+                    .failedAttempts()
+                    .recordReminder(new EntityName(activation.entityType(), activation.entityId()), reminder, cause);
+        }
+    }
+
+    /** Postpones a reminder until its wait is over, or until the next periodic attempt. */
+    void block(Reminder reminder, WriteBlockedException cause) {
+        if (blocked == null) {
+            blocked = new LinkedHashMap<>();
+        }
+        if (blocked.put(reminder, cause) != null && !hasLoggedBlocked) {
+            hasLoggedBlocked = true;
+            LOG.warn(
+                    "{} is delaying its reminder [{}] because {}",
+                    activation.label(),
+                    reminder.name(),
+                    cause.getMessage());
+        }
+        postpone(reminder, InputRetry.LONG_DELAY, cause);
+    }
+
+    /** Resumes the reminders whose wait is over. Returns whether any is still blocked. */
+    boolean resumeBlocked() {
+        Reminders reminders = tracker.reminders();
+        if (blocked == null || reminders == null) {
+            return false;
+        }
+        blocked.entrySet().removeIf(waiting -> {
+            if (!reminders.contains(waiting.getKey())) {
+                return true;
+            }
+            if (!waiting.getValue().canRetry()) {
+                return false;
+            }
+            reminders.postponeUntil(waiting.getKey(), 0);
+            activation.requestWakeup();
+            return true;
+        });
+        return !blocked.isEmpty();
+    }
+
+    private long nextWakeupMillis() {
+        return tracker.nextWakeupMillis(
+                activation.platform().currentTimeMillis(), activation.platform().nanoTime());
+    }
+}

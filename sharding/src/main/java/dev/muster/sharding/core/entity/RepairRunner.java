@@ -1,0 +1,150 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.delivery.DeferredOutboxReply;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.entity.RepairCommand.Action;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out {@link RepairCommand}s. There is one for each entity type.
+ *
+ * <p>A discard stores the same entries as a rejected message or a fired reminder, so every release can read it. It
+ * cannot recall a copy of the message that is in flight. The order of messages is still preserved, because the
+ * receiver's inbox ignores that copy once it has handled a later message from the same sender.
+ */
+final class RepairRunner {
+    private static final String WORKFLOW_REMINDER_PREFIX = "workflow: ";
+    private static final String WORKFLOW_REFUSAL =
+            "the workflow depends on it; use muster ctl workflows skip or muster ctl workflows undo";
+    private static final String FORCE_HINT = "; pass --force to discard the message without running onRejected";
+    private static final String MAY_BE_HANDLED =
+            "; the receiver may already have handled it, or may still handle a copy that is in flight";
+
+    private final EntityTypeContext typeContext;
+
+    RepairRunner(EntityTypeContext typeContext) {
+        this.typeContext = typeContext;
+    }
+
+    void run(EntityInstance instance, RepairCommand command) {
+        if (!command.tryClaim()) {
+            return;
+        }
+        if (!instance.hasLease()) {
+            command.refuse("its node has no lease; try again");
+            return;
+        }
+        MessageRelay relay = instance.getOrCreateRelay();
+        OutgoingMessage message = FailedAttempts.findMessage(command.item(), relay.tracker());
+        Reminder reminder = FailedAttempts.findReminder(command.item(), relay.tracker());
+        if (message != null && command.action() == Action.RETRY) {
+            boolean wasBackingOff =
+                    Objects.requireNonNull(relay.tracker().outbox()).endBackoff(message);
+            relay.sendPending();
+            command.onRetried(wasBackingOff ? "its backoff has ended" : "an attempt is already under way");
+        } else if (message != null) {
+            discardMessage(instance, relay, command, message);
+        } else if (reminder != null && command.action() == Action.RETRY) {
+            Objects.requireNonNull(relay.tracker().reminders()).postponeUntil(reminder, 0);
+            instance.activation().requestWakeup();
+            command.onRetried("its backoff has ended");
+        } else if (reminder != null) {
+            discardReminder(instance, relay, command, reminder);
+        } else {
+            command.refuse("it is no longer pending");
+        }
+    }
+
+    private void discardMessage(
+            EntityInstance instance, MessageRelay relay, RepairCommand command, OutgoingMessage message) {
+        if (command.isWorkflow()) {
+            command.refuse(WORKFLOW_REFUSAL);
+            return;
+        }
+        // The answer may have arrived while the command was queued.
+        OverdueItem latest = instance.activation()
+                .deliveryProgress()
+                .failedAttempts()
+                .find(relay.self().id(), command.item().key());
+        List<BehaviorOutput> outputs = null;
+        if (latest != null && latest.isAnswered()) {
+            // A rejection would make the sender compensate for a message that may have taken effect.
+            command.setPendingEffect("the receiver had answered it, so its answer was dropped and no handler ran");
+        } else if (command.action() == Action.REMOVE) {
+            command.setPendingEffect("no handler ran" + MAY_BE_HANDLED);
+        } else {
+            try {
+                outputs = runRejectionHandler(instance, message);
+            } catch (Throwable unreadable) { // A request's constructor and an upcast are user code.
+                instance.endObservation(Result.REFUSED, null);
+                command.refuse("it cannot be decoded (" + FailedAttempts.describe(unreadable) + ")" + FORCE_HINT);
+                return;
+            }
+            command.setPendingEffect((outputs == null
+                            ? "the sender has no onRejected handler for it"
+                            : "the sender's onRejected handler gets it as a rejection")
+                    + MAY_BE_HANDLED);
+        }
+        relay.tracker().beginReply(message);
+        write(instance, command, outputs);
+    }
+
+    /** Returns null if the entity has no handler for the rejection. */
+    private @Nullable List<BehaviorOutput> runRejectionHandler(EntityInstance instance, OutgoingMessage message) {
+        EntityBehavior behavior = instance.behavior();
+        if (!behavior.handlers().hasResponseHandlers()) {
+            return null;
+        }
+        Object request = typeContext.outboxSender().decodeMessage(message);
+        return instance.observeHandler(
+                ReplyRunner.Answer.class,
+                message.trace(),
+                () -> behavior.receiveRejection(message.tag(), request, RepairCommand.DISCARD_REASON));
+    }
+
+    private static void discardReminder(
+            EntityInstance instance, MessageRelay relay, RepairCommand command, Reminder reminder) {
+        if (command.isWorkflow() && belongsToWorkflow(reminder)) {
+            command.refuse(WORKFLOW_REFUSAL);
+            return;
+        }
+        if (reminder.recurrence().isEmpty() || command.action() == Action.REMOVE) {
+            command.setPendingEffect("it will not fire again");
+            relay.tracker().beginReminder(new Reminder(reminder.name(), reminder.dueMillis(), reminder.request(), ""));
+        } else {
+            command.setPendingEffect("this occurrence was skipped, and it fires again at its next scheduled time");
+            relay.tracker().beginReminder(reminder);
+        }
+        write(instance, command, null);
+    }
+
+    private static boolean belongsToWorkflow(Reminder reminder) {
+        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(reminder);
+        return deferred == null
+                ? reminder.name().startsWith(WORKFLOW_REMINDER_PREFIX)
+                : !deferred.message().tag().isEmpty();
+    }
+
+    /** Starts the write. If that succeeds, the instance completes the command when the write ends. */
+    private static void write(
+            EntityInstance instance, RepairCommand command, @Nullable List<BehaviorOutput> handlerOutputs) {
+        String hint = handlerOutputs == null ? "" : FORCE_HINT;
+        try {
+            instance.performInternalInput(
+                    command, handlerOutputs == null ? instance.behavior().storeDeliveryState() : handlerOutputs);
+        } catch (EntityFailure failure) {
+            Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+            command.refuse("the entity failed (" + FailedAttempts.describe(cause) + ")" + hint);
+            throw failure;
+        }
+        if (!instance.activation().isWriting()) {
+            command.refuse("the write has to wait until all members run the same release" + hint);
+        }
+    }
+}

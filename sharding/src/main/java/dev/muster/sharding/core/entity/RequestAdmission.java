@@ -1,0 +1,147 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import dev.muster.sharding.foundation.request.WatchKey;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
+ * duplicates from the delivery state. There is one for each entity type; thread safe.
+ */
+final class RequestAdmission {
+    private final EntityTypeContext typeContext;
+    private final ShardingStats counters;
+    private final RequestRejector rejector;
+
+    RequestAdmission(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
+        this.typeContext = typeContext;
+        this.counters = counters;
+        this.rejector = rejector;
+    }
+
+    /**
+     * Returns the decoded request for the handler. Returns null if the request has already been answered, because it
+     * needs no handler or cannot be handled now.
+     */
+    @Nullable
+    Object admit(RequestDelivery delivery, EntityInstance instance) {
+        if (!instance.hasLease()) {
+            rejector.rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+            return null;
+        }
+        if (delivery.key() instanceof SettlementQueryKey key) {
+            DeliveryTracker tracker = instance.trackerIfPresent();
+            if (tracker == null || tracker.isSettled(key)) {
+                delivery.replyTo().fail(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED);
+            } else {
+                delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
+            }
+            return null;
+        }
+        if (delivery.key() instanceof WatchKey && delivery.request() instanceof EncodedValue query) {
+            return query.equals(WatchKey.NO_QUERY) ? query : decodeOrReject(delivery, query);
+        }
+        String overloadReason = instance.behavior().overloadReason();
+        if (overloadReason != null && delivery.key() == null) {
+            rejectOverloaded(delivery, overloadReason);
+            return null;
+        }
+        Object request = delivery.request() instanceof EncodedValue encoded
+                ? decodeOrReject(delivery, encoded)
+                : delivery.request();
+        if (request == null || delivery.key() == null) {
+            return request;
+        }
+        if (!typeContext.features().supportsStoredReplies()) {
+            RequestRejector.rejectUntilRolloutEnds(
+                    delivery, new ReleaseMismatchException("a member runs a release that does not support once(...)"));
+            return null;
+        }
+        ParkedRequests parked = instance.parkedIfPresent();
+        DeliveryTracker tracker = instance.getOrCreateTracker();
+        if ((parked != null && parked.tryJoin(delivery, request))
+                || tracker.tryAnswerWithoutHandler(
+                        delivery,
+                        request,
+                        instance.behavior().handlers(),
+                        instance.activation().platform().currentTimeMillis())) {
+            return null;
+        }
+        UnstoredReplies.Entry unstored = instance.activation().unstoredReplies().take(delivery);
+        if (unstored != null) {
+            tracker.clearCurrentInput();
+            instance.getOrCreateParked().resume(unstored, delivery, request);
+            return null;
+        }
+        if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
+            tracker.clearCurrentInput();
+            rejectOverloaded(delivery, overloadReason);
+            return null;
+        }
+        return request;
+    }
+
+    private void rejectOverloaded(RequestDelivery delivery, String reason) {
+        counters.overloads.increment();
+        delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
+    }
+
+    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded) {
+        try {
+            return typeContext.protocol().decodeRequest(encoded);
+        } catch (ReleaseMismatchException unknown) {
+            RequestRejector.rejectUntilRolloutEnds(delivery, unknown);
+        } catch (UnserializableMessage malformed) {
+            // The request passed the validation of another release, which may be able to handle it.
+            if (typeContext.rollout().isInProgress()) {
+                RequestRejector.rejectUntilRolloutEnds(
+                        delivery, new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed));
+            } else {
+                counters.unserializableMessages.increment();
+                delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(malformed));
+            }
+        } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
+            counters.unserializableMessages.increment();
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.UNSERIALIZABLE,
+                            delivery.label() + " failed to decode the request: "
+                                    + RequestRejector.describeFailure(thrown));
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
+     * and retries.
+     */
+    boolean admitOutboxMessage(
+            RequestDelivery delivery, OutboxMessageKey key, Activation activation, DeliveryTracker tracker) {
+        Outbox outbox = tracker.outbox();
+        // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
+        // rejecting them could block the receiver that it is waiting for.
+        if (activation.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
+            tracker.clearCurrentInput();
+            delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
+            return false;
+        }
+        if (!activation.admitMessageAttempt(key)) {
+            tracker.clearCurrentInput();
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.OVERLOADED,
+                            delivery.label() + " has failed on this message before and has just restarted");
+            return false;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,120 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+
+/**
+ * Fails and counts the requests that never reach an entity's handler. There is one for each entity type; thread safe.
+ */
+final class RequestRejector {
+    private static final Logger LOG = OneLineLogger.of(RequestAdmission.class);
+
+    private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** The start of the error text on a node without a lease. The outcome of the request is appended. */
+    private static final String NO_LEASE_PREFIX =
+            "is not served here: this node has no lease, because too few members can reach it; ";
+
+    private final ShardingStats counters;
+    private final RestartTracker restartTracker;
+    private final Platform platform;
+    private final AtomicLong nextDropLogNanos;
+
+    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
+        this.platform = platform;
+        this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
+        this.counters = counters;
+        this.restartTracker = restartTracker;
+    }
+
+    /** Rejects a request that cannot be handled until a rollout is over. */
+    static void rejectUntilRolloutEnds(RequestDelivery delivery, ReleaseMismatchException reason) {
+        String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
+        delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
+    }
+
+    /** Fails a request that leaves the {@link Backlog} unhandled. */
+    void rejectExpired(RequestDelivery delivery, String text) {
+        if (!delivery.replyTo().isOneWay()) {
+            delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+            return;
+        }
+        counters.undeliveredRequests.increment();
+        long nowNanos = platform.nanoTime();
+        long nextNanos = nextDropLogNanos.get();
+        if (nowNanos - nextNanos >= 0
+                && nextDropLogNanos.compareAndSet(nextNanos, nowNanos + DROP_LOG_INTERVAL_NANOS)) {
+            LOG.warn("Dropped a tell; further drops within a minute are only counted: [{}]", text);
+        }
+    }
+
+    /** Rejects a request to an active entity because its node has no lease. */
+    void rejectNoLease(ReplyTo replyTo, String label, String outcome) {
+        counters.fencedRequests.increment();
+        replyTo.fail(ReplyStatus.NOT_OWNER, label + " " + NO_LEASE_PREFIX + outcome);
+    }
+
+    /** Rejects a request because the entity could not be activated. */
+    void rejectStartFailed(RequestDelivery delivery, Throwable cause) {
+        if (cause instanceof NotOwner) {
+            counters.fencedRequests.increment();
+            reject(delivery, ReplyStatus.NOT_OWNER, NO_LEASE_PREFIX + "nothing was done");
+            return;
+        }
+        counters.undeliveredRequests.increment();
+        reject(delivery, ReplyStatus.ENTITY_FAILED, "could not start: " + describeFailure(cause));
+    }
+
+    /** Rejects a request that was still queued when the entity stopped. */
+    void rejectStopped(RequestDelivery delivery) {
+        counters.undeliveredRequests.increment();
+        reject(
+                delivery,
+                ReplyStatus.ENTITY_FAILED,
+                "stopped before it handled this request; nothing was done, and the request can be retried");
+    }
+
+    /** Rejects a request because the entity is waiting for its restart backoff to end. */
+    void rejectDuringBackoff(RequestDelivery delivery) {
+        counters.undeliveredRequests.increment();
+        reject(
+                delivery,
+                ReplyStatus.ENTITY_FAILED,
+                restartTracker.describeBackoff(delivery.entityId(), platform.nanoTime()));
+    }
+
+    /** Rejects a request because the entity's queue is full. */
+    void rejectOverloaded(RequestDelivery delivery, int queuedRequests) {
+        counters.overloads.increment();
+        reject(delivery, ReplyStatus.OVERLOADED, "has " + queuedRequests + " requests waiting");
+    }
+
+    private static void reject(RequestDelivery delivery, ReplyStatus status, String reason) {
+        String message = delivery.label() + " " + reason;
+        if (delivery.key() == null) {
+            delivery.replyTo().fail(status, message);
+        } else { // The sender retries a keyed request until it has run.
+            delivery.replyTo().requestRetry(delivery, message);
+        }
+    }
+
+    /** Formats an exception for the error text that the caller receives. */
+    static String describeFailure(Throwable cause) {
+        if (cause instanceof UnserializableMessage) {
+            return String.valueOf(cause.getMessage());
+        }
+        return cause.getMessage() == null
+                ? cause.getClass().getSimpleName()
+                : cause.getClass().getSimpleName() + ": " + cause.getMessage();
+    }
+}

@@ -1,0 +1,62 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.RestartBackoff;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Tracks the recent failures of the entities of one type on this node, to compute their restart backoff. The records
+ * outlive the failed instances. The map is bounded: when it is full, further entities restart without a backoff. Thread
+ * safe.
+ */
+final class RestartTracker {
+    static final int MAX_TRACKED_ENTITIES = 100_000;
+
+    private static final int MIN_FAILURES_BETWEEN_CLEANUPS = 1000;
+
+    private final RestartBackoff backoff;
+    private final Map<String, FailureStreak> streaks = new ConcurrentHashMap<>();
+    private final AtomicInteger failuresSinceCleanup = new AtomicInteger();
+
+    RestartTracker(RestartBackoff backoff) {
+        this.backoff = backoff;
+    }
+
+    /** Returns an entity's consecutive failures, or {@link FailureStreak#NONE} if it has none. */
+    FailureStreak failureStreak(String entityId) {
+        return streaks.isEmpty() ? FailureStreak.NONE : streaks.getOrDefault(entityId, FailureStreak.NONE);
+    }
+
+    /** Records a failure and returns the updated streak, which contains the earliest restart time. */
+    FailureStreak recordFailure(String entityId, long nowNanos) {
+        if (failuresSinceCleanup.incrementAndGet() >= Math.max(MIN_FAILURES_BETWEEN_CLEANUPS, streaks.size())) {
+            failuresSinceCleanup.set(0);
+            streaks.values().removeIf(streak -> streak.isExpired(backoff, nowNanos));
+        }
+        if (streaks.size() >= MAX_TRACKED_ENTITIES && !streaks.containsKey(entityId)) {
+            return FailureStreak.NONE.withFailure(backoff, nowNanos);
+        }
+        return streaks.compute(
+                entityId,
+                (key, before) -> (before == null ? FailureStreak.NONE : before).withFailure(backoff, nowNanos));
+    }
+
+    /** Clears an entity's failures after it has handled an input successfully. */
+    void reset(String entityId) {
+        streaks.remove(entityId);
+    }
+
+    /** Returns the error text for a request that arrives during an entity's backoff. */
+    String describeBackoff(String entityId, long nowNanos) {
+        FailureStreak streak = failureStreak(entityId);
+        long millis = Math.max(0, (streak.restartAtNanos() - nowNanos) / 1_000_000);
+        return "failed " + streak.count() + " times in a row and restarts in " + millis
+                + " ms; nothing was done, and the request can be retried then";
+    }
+
+    /** Returns the number of entities that have failed recently. */
+    int size() {
+        return streaks.size();
+    }
+}

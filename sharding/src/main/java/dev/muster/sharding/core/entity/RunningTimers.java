@@ -1,0 +1,70 @@
+package dev.muster.sharding.core.entity;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
+
+/** The running timers of one entity instance. Not thread safe, except for {@link #isEmpty}: the instance owns it. */
+final class RunningTimers {
+    private final Activation activation;
+    private final Map<String, ScheduledTimer> timersByKey = new HashMap<>();
+
+    /**
+     * The mailbox message of a timer, with a null period for a one-time timer. A periodic timer is rescheduled only
+     * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
+     */
+    record TimerFired(String key, Object request, @Nullable Duration period) {}
+
+    private record ScheduledTimer(TimerFired timerFired, Cancellable timer) {}
+
+    RunningTimers(Activation activation) {
+        this.activation = activation;
+    }
+
+    /** Starts a timer, replacing any timer with the same key. */
+    void start(TimerFired timerFired, Duration delay) {
+        ScheduledTimer replaced = timersByKey.put(
+                timerFired.key(), new ScheduledTimer(timerFired, activation.tellAfter(delay, timerFired)));
+        if (replaced != null) {
+            replaced.timer().cancel();
+        }
+    }
+
+    /** Returns false if the timer was canceled or replaced while its message was queued. */
+    @SuppressWarnings("ReferenceEquality") // a replacement timer may have an equal message
+    boolean isCurrent(TimerFired timerFired) {
+        ScheduledTimer scheduled = timersByKey.get(timerFired.key());
+        return scheduled != null && scheduled.timerFired() == timerFired;
+    }
+
+    /** Schedules the next run of a periodic timer, or removes a one-time timer. */
+    void rescheduleOrRemove(TimerFired timerFired) {
+        if (timerFired.period() != null) {
+            start(timerFired, timerFired.period());
+        } else {
+            activation.markUsed();
+            timersByKey.remove(timerFired.key());
+        }
+    }
+
+    void cancel(String key) {
+        ScheduledTimer scheduled = timersByKey.remove(key);
+        if (scheduled != null) {
+            activation.markUsed();
+            scheduled.timer().cancel();
+        }
+    }
+
+    void cancelAll() {
+        activation.markUsed();
+        timersByKey.values().forEach(scheduled -> scheduled.timer().cancel());
+        timersByKey.clear();
+    }
+
+    /** Thread safe; the result may be stale. */
+    boolean isEmpty() {
+        return timersByKey.isEmpty();
+    }
+}

@@ -1,0 +1,254 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The active entities of one shard, for as long as the shard's owner actor runs on this node. Thread safe.
+ *
+ * <p>A thread must enter the shard's gate before it looks up this host to deliver a request. So once the gate is closed
+ * and all such threads have exited it, no request can activate another entity, and the active ones can be passivated.
+ */
+public final class ShardHost {
+    private final LocalEntities entities;
+    private final DeliveryProgress deliveryProgress;
+    private final RecentOutcomes recentOutcomes;
+    private final UnstoredReplies unstoredReplies;
+    private final UnreadableEntities unreadableEntities;
+    private final long epoch;
+    private final ActorRef ownerActor;
+    private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
+    private volatile boolean isStopping;
+    private volatile long stoppingSinceNanos;
+    private volatile boolean isStopped;
+    private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
+
+    /** Sent to the owner actor when the stopping shard has no active entities left. */
+    public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
+    /** Creates the host for a shard whose owner actor has started the given ownership epoch. */
+    public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
+        this.entities = entities;
+        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
+        this.recentOutcomes = new RecentOutcomes(entities);
+        this.unstoredReplies = new UnstoredReplies(entities);
+        this.unreadableEntities = new UnreadableEntities(entities.typeContext());
+        this.epoch = epoch;
+        this.ownerActor = ownerActor;
+    }
+
+    public boolean hasWorkflows() {
+        return !entities.typeContext().protocol().steps().isEmpty();
+    }
+
+    /** Returns the semaphore that limits concurrent wake-ups of this entity type on the node. */
+    public Semaphore wakeupPermits() {
+        return entities.wakeupPermits();
+    }
+
+    /**
+     * Makes the shard's overdue work visible to operators until {@link #stopAndAwait}. Simulations do not call this,
+     * because they reuse their actor system.
+     */
+    public void publishOverdueWork() {
+        entities.overdueWork().register(this);
+    }
+
+    LocalEntities entities() {
+        return entities;
+    }
+
+    UnstoredReplies unstoredReplies() {
+        return unstoredReplies;
+    }
+
+    RecentOutcomes recentOutcomes() {
+        return recentOutcomes;
+    }
+
+    UnreadableEntities unreadableEntities() {
+        return unreadableEntities;
+    }
+
+    DeliveryProgress deliveryProgress() {
+        return deliveryProgress;
+    }
+
+    /** Returns the entities with unanswered outbox messages, whether or not they are active. */
+    public Collection<UnansweredMessages> unanswered() {
+        return deliveryProgress.unanswered();
+    }
+
+    public long epoch() {
+        return epoch;
+    }
+
+    public ActorRef ownerActor() {
+        return ownerActor;
+    }
+
+    /** Delivers a request to its entity, and returns the activation that accepted it. */
+    public Activation deliver(RequestDelivery delivery) {
+        while (true) {
+            Activation activation = getOrCreateActivation(delivery.entityId());
+            if (activation.deliver(delivery)) {
+                return activation;
+            }
+            activations.remove(activation.entityId(), activation);
+        }
+    }
+
+    /** Returns whether the shard is about to stop and its entities are being passivated. */
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    /** Returns whether this type's entities are remembered, that is, reactivated automatically when the shard moves. */
+    public boolean isRemembered() {
+        return entities.typeContext().settings().remember() == Remember.ENTITIES;
+    }
+
+    /** Activates an entity without a request. The owner actor calls this for remembered entities. */
+    public void activate(String entityId) {
+        if (!isStopping) {
+            getOrCreateActivation(entityId).tell(LifecycleCommand.ACTIVATE);
+        }
+    }
+
+    /**
+     * Activates an entity if needed, then fires its due reminders and resends its outbox. Called by the shard's wake-up
+     * schedule.
+     */
+    public void wake(String entityId) {
+        while (!isStopping) {
+            Activation activation = getOrCreateActivation(entityId);
+            if (activation.requestWakeup()) {
+                return;
+            }
+            activations.remove(entityId, activation);
+        }
+    }
+
+    /**
+     * Enqueues an operator's command, which activates its entity if needed. The caller need not enter the shard's gate:
+     * the activation is in the map before it checks {@link #isStopping}, so it is either passivated or never started.
+     */
+    void submitRepair(RepairCommand command) {
+        String entityId = command.item().entity().id();
+        while (!isStopping) {
+            Activation activation = getOrCreateActivation(entityId);
+            if (activation.tell(command)) {
+                return;
+            }
+            activations.remove(entityId, activation);
+        }
+        command.refuse("its shard is moving; try again");
+    }
+
+    /**
+     * Removes a passivated entity from the list of remembered entities, unless it was passivated because the shard is
+     * stopping.
+     */
+    void removeFromRemembered(Activation activation) {
+        if (isRemembered() && !isStopping) {
+            ownerActor.tell(new RememberedEntitiesActor.Remove(activation.entityId()), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Passivates all entities after they have handled their queued messages. The owner actor then receives
+     * {@link AllPassivated}.
+     */
+    public void passivateAll() {
+        stoppingSinceNanos = entities.platform().nanoTime();
+        isStopping = true;
+        entities.onShardStopping(this);
+        activations.values().forEach(activation -> activation.tell(LifecycleCommand.PASSIVATE));
+        notifyOwnerIfEmpty();
+    }
+
+    void onActivationClosed(Activation activation) {
+        activations.remove(activation.entityId(), activation);
+        notifyOwnerIfEmpty();
+        completeStopIfEmpty();
+    }
+
+    /**
+     * Marks the shard as stopped and blocks until all its entities have stopped. Normally none are left, but if Pekko's
+     * hand-off did not wait for them, they are terminated now. A running handler cannot be terminated, so the calling
+     * thread waits for it: the shard must not start on another node while an entity is still active here.
+     */
+    public void stopAndAwait() {
+        isStopped = true;
+        entities.overdueWork().unregister(this);
+        activations.values().forEach(activation -> activation.tell(LifecycleCommand.TERMINATE));
+        completeStopIfEmpty();
+        allEntitiesStopped.join();
+        deliveryProgress.clear();
+    }
+
+    /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    /** Returns the time since {@link #passivateAll} was called. */
+    long stoppingForNanos(long nowNanos) {
+        return nowNanos - stoppingSinceNanos;
+    }
+
+    public Collection<Activation> activations() {
+        return activations.values();
+    }
+
+    public @Nullable Activation findActivation(String entityId) {
+        return activations.get(entityId);
+    }
+
+    /**
+     * Describes what an entity is doing, for the message of an ask timeout. Returns an empty string if it has no
+     * activation.
+     */
+    public String describeProgress(String entityId) {
+        Activation activation = activations.get(entityId);
+        return activation == null ? "" : activation.describeProgress();
+    }
+
+    /** Returns the types and IDs of the active entities, for log messages. */
+    List<String> activeEntityLabels() {
+        return activations.values().stream().map(Activation::label).sorted().toList();
+    }
+
+    private Activation getOrCreateActivation(String entityId) {
+        Activation existing = activations.get(entityId);
+        return existing == null ? activations.computeIfAbsent(entityId, id -> new Activation(this, id)) : existing;
+    }
+
+    private void notifyOwnerIfEmpty() {
+        if (isStopping && activations.isEmpty()) {
+            ownerActor.tell(AllPassivated.INSTANCE, ActorRef.noSender());
+        }
+    }
+
+    /**
+     * {@link #stopAndAwait} sets the flag before it checks the map, and an activation is removed from the map before it
+     * checks the flag, so at least one of them sees both conditions.
+     */
+    private void completeStopIfEmpty() {
+        if (isStopped && activations.isEmpty()) {
+            allEntitiesStopped.complete(null);
+        }
+    }
+}

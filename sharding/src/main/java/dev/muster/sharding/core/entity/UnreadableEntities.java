@@ -1,0 +1,63 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.core.storage.UnreadableData;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the entities of one shard that cannot start because their stored data is unreadable. They can report neither
+ * their overdue work nor that they are stuck, so each is an {@link OverdueItem} itself until it recovers. An entry is
+ * changed only by the entity's activation, and can be read by any thread.
+ */
+final class UnreadableEntities {
+    private static final int MAX_ENTRIES = 100;
+
+    /** A workflow that has due work renews its entry much sooner, because its wake-up is repeated. */
+    private static final Duration STUCK_ENTRY_TTL = Duration.ofHours(2);
+
+    private final EntityTypeContext typeContext;
+    private final Map<String, OverdueItem> items = new ConcurrentHashMap<>();
+
+    UnreadableEntities(EntityTypeContext typeContext) {
+        this.typeContext = typeContext;
+    }
+
+    /** Records a failed start, unless {@code data} is null because it had another cause. */
+    void onStartFailed(String entityId, @Nullable UnreadableData data) {
+        OverdueItem previous = items.get(entityId);
+        if (data == null || (previous == null && items.size() >= MAX_ENTRIES)) {
+            return;
+        }
+        EntityName entity = new EntityName(typeContext.typeName(), entityId);
+        EntityEnvironment environment = typeContext.environment();
+        long sinceMillis = previous == null ? environment.now().toEpochMilli() : previous.sinceMillis();
+        int attempts = previous == null ? 1 : previous.attempts() + 1;
+        items.put(entityId, new OverdueItem(entity, null, null, sinceMillis, "", attempts, 0, false, data.reason()));
+        WorkflowStatus status = data.workflowStatus();
+        if (status != null) {
+            environment.stuckWorkflows().add(entity, status, environment.now(), STUCK_ENTRY_TTL);
+        }
+    }
+
+    void onRecovered(String entityId) {
+        OverdueItem item = items.remove(entityId);
+        if (item != null) {
+            typeContext.environment().stuckWorkflows().remove(item.entity());
+        }
+    }
+
+    @Nullable
+    OverdueItem find(String entityId) {
+        return items.get(entityId);
+    }
+
+    Stream<OverdueItem> stream() {
+        return items.values().stream();
+    }
+}

@@ -1,0 +1,368 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.journal.UnloadableSnapshot;
+import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.SnapshotSchema;
+import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
+import dev.muster.sharding.foundation.threads.ThreadProgress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Recovers the state of an event-sourced entity during activation. A snapshot is only a cache: if none matches the
+ * state's current schema, as decided by {@link SnapshotSchema}, the state is rebuilt from all events.
+ *
+ * <p>If events are missing, recovery starts over once, because the previous owner may have deleted them after saving a
+ * snapshot that the first attempt did not see. The second attempt also accepts a snapshot with another schema if it has
+ * all the required fields. If the missing events are only in an unusable snapshot, the entity fails to start, and no
+ * data is lost. If no snapshot contains them, the store was damaged, and the entity starts without them. Snapshots of
+ * an erased {@linkplain EntityGenerations generation} are ignored.
+ *
+ * <p>The second slot is ignored, even if the store cannot load it, as long as the first has a snapshot with the current
+ * schema and no events are missing. Otherwise a failed load fails the recovery, because that snapshot may be the only
+ * copy of deleted events.
+ *
+ * <p>An event or a snapshot that Muster did not write fails the recovery, before anything is written or deleted. The
+ * exception is one that the entity's own entries follow: an earlier version of Muster has skipped it, and the writes
+ * that it has acknowledged since must stay readable.
+ *
+ * <p>Not thread safe; see {@link EventStorage}.
+ */
+final class EventRecovery {
+    private static final Logger LOG = OneLineLogger.of(EventRecovery.class);
+    /**
+     * A replay of this many events counts as long and must wait for the {@link RebuildLimiter}. It is also the minimum
+     * interval between intermediate snapshots, which bound the work lost when a recovery is aborted.
+     */
+    private static final int LONG_HISTORY_EVENTS = 10_000;
+
+    private final EventStorage storage;
+    private final TypeStorage type;
+    private final EntityStorage.Instance instance;
+    private final Runnable restartTask;
+
+    private boolean isLongReplay;
+    private boolean isStopRequested;
+    private boolean isEnded;
+    private boolean isSecondAttempt;
+    private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
+
+    /** The replay of the current attempt, or null if it has not started. */
+    private @Nullable ReplayBuffer replay;
+
+    /** What to do once all entries have been applied. Null until the journal has finished the replay. */
+    private @Nullable Runnable afterReplay;
+
+    /** The state before any event. It is captured just before the first snapshot or event is applied. */
+    private @Nullable Object initialState;
+
+    private long replayedTo;
+    /**
+     * The sequence number at which the entity's previous generation ended, or 0 if recovery has not crossed such an
+     * end.
+     */
+    private long previousGenerationEnd;
+
+    /** The newest event or snapshot that Muster did not write, or null if none was found. */
+    private @Nullable ForeignItem foreignItem;
+
+    private record ForeignItem(String kind, long sequenceNr, Object value) {
+        UnserializableMessage toFailure() {
+            return UnreadableData.foreignDataFailure(kind + " " + sequenceNr, value);
+        }
+    }
+
+    EventRecovery(EventStorage storage, EntityStorage.Instance instance) {
+        this.storage = storage;
+        this.type = storage.type();
+        this.instance = instance;
+        this.restartTask = () -> storage.runLater(this::start);
+    }
+
+    /** Starts an attempt. */
+    void start() {
+        runContained(() -> {
+            cancelReplay();
+            foreignItem = null;
+            List<String> snapshotIds = storage.snapshots().snapshotIds();
+            storage.whenComplete(
+                    storage.openNewSession().loadSnapshots(snapshotIds.get(0), snapshotIds.get(1)),
+                    found -> runContained(() -> onSnapshotsLoaded(snapshotIds, found)),
+                    this::fail);
+        });
+    }
+
+    /** Marks the recovery as finished or canceled, and lets the next long replay start. */
+    void end() {
+        isEnded = true;
+        cancelReplay();
+        if (isLongReplay) {
+            type.rebuildLimiter().release(restartTask);
+        }
+    }
+
+    /**
+     * Aborts the recovery if it is, or turns out to be, a long replay, because it would delay a shard hand-off. The
+     * next owner continues from the last snapshot.
+     */
+    void abortIfLongReplay() {
+        isStopRequested = true;
+        if (isLongReplay) {
+            fail(new IllegalStateException("recovery was aborted because the entity is moving to another node"));
+        }
+    }
+
+    private void onSnapshotsLoaded(List<String> snapshotIds, List<SelectedSnapshot> found) {
+        plan = found.isEmpty()
+                ? RecoveryPlan.ALL_EVENTS
+                : RecoveryPlan.of(evaluate(snapshotIds, found), isSecondAttempt);
+        if (isEnded) { // A snapshot that is needed could not be loaded.
+            return;
+        }
+        replayedTo = plan.replayAfterNr();
+        isLongReplay |= plan.unusedSnapshotsUpTo() - replayedTo >= LONG_HISTORY_EVENTS;
+        if (isLongReplay && isStopRequested) {
+            abortIfLongReplay();
+        } else if (!isLongReplay || type.rebuildLimiter().tryAcquire(restartTask)) {
+            storage.snapshots().startFrom(plan);
+            restoreSnapshot();
+            startReplay();
+        } else {
+            storage.session().close(); // Other entities may recover while this one waits for its turn.
+        }
+    }
+
+    /**
+     * Ignores the second slot if the snapshot in the first can be used as is. Fails the recovery if the second is
+     * needed but could not be loaded.
+     */
+    private List<Candidate> evaluate(List<String> snapshotIds, List<SelectedSnapshot> found) {
+        List<Candidate> candidates = new ArrayList<>();
+        for (SelectedSnapshot snapshot : found) {
+            if (isSecondAttempt || candidates.isEmpty() || candidates.get(0).usability() != Usability.USABLE) {
+                if (snapshot.snapshot() instanceof UnloadableSnapshot unloadable) {
+                    fail(unloadable.cause());
+                    break;
+                }
+                if (!(snapshot.snapshot() instanceof StoredState)) {
+                    recordForeignItem("snapshot", snapshot.metadata().sequenceNr(), snapshot.snapshot());
+                }
+                SnapshotSlot slot = snapshot.metadata().persistenceId().equals(snapshotIds.get(0))
+                        ? SnapshotSlot.FIRST
+                        : SnapshotSlot.SECOND;
+                candidates.add(type.evaluateSnapshot(
+                        slot,
+                        snapshot,
+                        unreadable -> LOG.warn(
+                                "[{}] ignores an unreadable snapshot during recovery: [{}]",
+                                storage.entity().label(),
+                                unreadable.getMessage())));
+            }
+        }
+        return candidates;
+    }
+
+    private void restoreSnapshot() {
+        Candidate start = plan.startSnapshot();
+        if (start != null && start.state() != null) {
+            captureInitialState();
+            instance.behavior().restoreState(start.state());
+            instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
+        }
+    }
+
+    private void startReplay() {
+        ReplayBuffer buffer = new ReplayBuffer(this::applyLater);
+        replay = buffer;
+        storage.whenComplete(
+                storage.session().replay(replayedTo + 1, buffer, buffer.whenCanceled()),
+                highest -> onReplayEnded(buffer, () -> complete(highest)),
+                cause -> onReplayEnded(buffer, () -> onReplayFailed(cause)));
+    }
+
+    private void onReplayEnded(ReplayBuffer buffer, Runnable next) {
+        if (buffer == replay) {
+            afterReplay = next;
+            runContained(() -> applyPortion(buffer));
+        }
+    }
+
+    /** Thread safe. */
+    private void applyLater(ReplayBuffer buffer) {
+        storage.runLater(() -> runContained(() -> applyPortion(buffer)));
+    }
+
+    private void applyPortion(ReplayBuffer buffer) {
+        for (PersistentRepr entry : buffer.takePortion()) {
+            if (buffer != replay) {
+                break;
+            }
+            if (!(entry.payload() instanceof Envelope stored)) {
+                recordForeignItem("event", entry.sequenceNr(), entry.payload());
+            } else if (tryContinueAfter(entry.sequenceNr() - 1)) {
+                apply(stored, entry.sequenceNr());
+            }
+        }
+        if (!buffer.isEmpty()) {
+            applyLater(buffer);
+        } else if (buffer == replay && afterReplay != null) {
+            afterReplay.run();
+        }
+    }
+
+    private void apply(Envelope stored, long sequenceNr) {
+        ThreadProgress.beginInput(storage.entity());
+        captureInitialState();
+        try {
+            if (stored instanceof StoredEvent event) {
+                instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
+            } else if (stored instanceof StoredDeliveryState deliveryState) {
+                instance.restoreDeliveryState(deliveryState.part());
+            }
+        } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared.
+            storage.markUnreadable(thrown);
+            throw thrown;
+        } catch (Error thrown) {
+            storage.markUnreadable(thrown);
+            throw new IllegalStateException("replaying event " + sequenceNr + " failed: " + thrown, thrown);
+        }
+        replayedTo = sequenceNr;
+        storage.snapshots().count(sequenceNr, stored);
+        storage.snapshots()
+                .saveIfDue(
+                        instance,
+                        sequenceNr,
+                        Math.max(LONG_HISTORY_EVENTS, type.snapshots().every()),
+                        0);
+    }
+
+    private void recordForeignItem(String kind, long sequenceNr, Object value) {
+        if (foreignItem == null || sequenceNr > foreignItem.sequenceNr()) {
+            foreignItem = new ForeignItem(kind, sequenceNr, value);
+        }
+    }
+
+    /** Fails the recovery, and returns true, if the newest stored item is not the entity's own. */
+    private boolean failOnForeignItem() {
+        if (foreignItem == null || foreignItem.sequenceNr() < replayedTo) {
+            return false;
+        }
+        failAsUnreadable(foreignItem.toFailure());
+        return true;
+    }
+
+    private void complete(long highestSequenceNr) {
+        long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
+        if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem()) {
+            if (foreignItem != null) {
+                LOG.warn(
+                        "[{}] ignores the data up to number {}, which other code stored under its persistence id",
+                        storage.entity().label(),
+                        foreignItem.sequenceNr());
+            }
+            storage.onRecovered(lastSequenceNr);
+            if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
+                storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
+            }
+            storage.snapshots().afterRecovery(instance, lastSequenceNr, plan.startsFromCurrentSchema());
+        }
+    }
+
+    /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */
+    private void onReplayFailed(Throwable cause) {
+        if (!(cause instanceof NoSuchElementException && retryOrFailOnGap())) {
+            fail(cause);
+        }
+    }
+
+    private void cancelReplay() {
+        if (replay != null) {
+            replay.cancel();
+        }
+        replay = null;
+        afterReplay = null;
+    }
+
+    /** Runs a step unless the recovery has ended. Upcasts and {@code apply} are user code, and may throw anything. */
+    private void runContained(Runnable step) {
+        try {
+            if (!isEnded) {
+                step.run();
+            }
+        } catch (Throwable thrown) {
+            fail(thrown);
+        }
+    }
+
+    private void failAsUnreadable(UnserializableMessage cause) {
+        storage.markUnreadable(cause);
+        fail(cause);
+    }
+
+    private void fail(Throwable cause) {
+        if (!isEnded) {
+            storage.report(EntityStorage.Result.FAILED, cause);
+        }
+    }
+
+    /**
+     * Checks for a gap between the last replayed entry and {@code sequenceNr}, and resets the state if the gap is an
+     * erasure. Returns false if this attempt must stop, because the recovery has started over or failed.
+     */
+    private boolean tryContinueAfter(long sequenceNr) {
+        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+            previousGenerationEnd = sequenceNr;
+            replayedTo = sequenceNr;
+            storage.snapshots().startGeneration(sequenceNr);
+            resetToInitialState();
+            instance.getOrCreateTracker().startNewGeneration(instance.behavior().now());
+        }
+        return sequenceNr <= replayedTo || !retryOrFailOnGap();
+    }
+
+    /**
+     * Handles missing events. Returns true if the recovery has started over or failed, and false if it can continue
+     * without them.
+     */
+    private boolean retryOrFailOnGap() {
+        if (!isSecondAttempt) {
+            isSecondAttempt = true;
+            resetToInitialState();
+            start();
+            return true;
+        }
+        if (plan.unusedSnapshotsUpTo() <= replayedTo) {
+            return false;
+        }
+        if (failOnForeignItem()) {
+            return true;
+        }
+        failAsUnreadable(new UnserializableMessage("events from number " + (replayedTo + 1)
+                + " on are deleted, and the snapshot that contains them has another state schema or "
+                + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
+                + "previous version with upcastState(...)"));
+        return true;
+    }
+
+    private void resetToInitialState() {
+        instance.clearDeliveryState();
+        if (initialState != null) {
+            instance.behavior()
+                    .restoreState(type.protocol().hasMutableState() ? instance.newInitialState() : initialState);
+        }
+    }
+
+    private void captureInitialState() {
+        if (initialState == null) {
+            initialState = instance.behavior().state();
+        }
+    }
+}

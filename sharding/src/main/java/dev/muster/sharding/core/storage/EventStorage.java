@@ -1,0 +1,246 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.RejectedWriteException;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.Envelope;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the
+ * snapshots and deletes what they replace.
+ *
+ * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal
+ * returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the
+ * user's {@code apply} and upcasts run on the entity threads.
+ */
+final class EventStorage implements EntityStorage {
+    private final Client entity;
+    private final TypeStorage type;
+    private final EntityJournals journals;
+    private final SnapshotWriter snapshots = new SnapshotWriter(this);
+
+    /** Null until recovery starts. Each attempt to recover has its own. */
+    private @Nullable JournalSession session;
+
+    /** Null once recovery has ended. */
+    private @Nullable EventRecovery recovery;
+
+    /** The number of the last entry, including those of a write that is in progress. */
+    private long lastSequenceNr;
+
+    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
+    private @Nullable Consumer<EntityBehavior> undoApply;
+
+    private @Nullable UnreadableData unreadableData;
+
+    EventStorage(Client entity, TypeStorage type, EntityJournals journals) {
+        this.entity = entity;
+        this.type = type;
+        this.journals = journals;
+    }
+
+    @Override
+    public String displayName() {
+        return "the journal";
+    }
+
+    @Override
+    public long lastSequenceNr() {
+        return lastSequenceNr;
+    }
+
+    @Override
+    public @Nullable UnreadableData unreadableData() {
+        return unreadableData;
+    }
+
+    void markUnreadable(Throwable cause) {
+        unreadableData = UnreadableData.of(cause);
+    }
+
+    @Override
+    public void recover(Instance instance) {
+        EventRecovery started = new EventRecovery(this, instance);
+        recovery = started;
+        started.start();
+    }
+
+    @Override
+    public EncodedWrite persist(List<Object> events, Supplier<DeliveryRecord> deliveryChanges) {
+        List<Envelope> stored = new ArrayList<>(events.size() + 1);
+        int bytes = 0;
+        for (Object event : events) {
+            EncodedValue encoded = type.rollout().encodeEvent(type.protocol(), event);
+            bytes += encoded.cbor().size();
+            stored.add(new StoredEvent(type.protocol().name(), encoded));
+        }
+        DeliveryRecord changes = deliveryChanges.get();
+        if (!changes.isEmpty()) {
+            stored.add(new StoredDeliveryState(changes));
+        }
+        return new EncodedWrite(bytes, stored, () -> append(stored));
+    }
+
+    @Override
+    public void backUpState(Instance instance) {
+        if (type.protocol().hasMutableState()) {
+            try {
+                undoApply = new StateBackup(
+                        type.protocol(),
+                        type.protocol().encodeState(instance.behavior().state()))::restore;
+            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
+                undoApply = behavior -> {
+                    throw unserializable;
+                };
+            }
+        }
+    }
+
+    @Override
+    public void restoreCommittedState(Instance instance) {
+        if (undoApply != null) {
+            undoApply.accept(instance.behavior());
+            undoApply = null;
+        }
+    }
+
+    @Override
+    public void afterCommit(Instance instance) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        snapshots.saveIfDue(instance, lastSequenceNr, type.snapshots().every(), tracker == null ? 0 : tracker.size());
+    }
+
+    @Override
+    public void abortLongRecovery() {
+        if (recovery != null) {
+            recovery.abortIfLongReplay();
+        }
+    }
+
+    /**
+     * Deletes the events first, because the journal does that atomically and only for the owner. From then on the
+     * entity counts as erased, and any snapshot left behind belongs to an earlier generation.
+     */
+    @Override
+    public void erase() {
+        long endNr = EntityGenerations.generationEnd(lastSequenceNr);
+        whenComplete(
+                session().deleteTo(endNr),
+                deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
+                cause -> report(Result.FAILED, cause));
+    }
+
+    @Override
+    public void close() {
+        endRecovery();
+        if (session != null) {
+            session.close();
+        }
+    }
+
+    Client entity() {
+        return entity;
+    }
+
+    TypeStorage type() {
+        return type;
+    }
+
+    SnapshotWriter snapshots() {
+        return snapshots;
+    }
+
+    JournalSession session() {
+        return Objects.requireNonNull(session, "recovery has not started");
+    }
+
+    /** Replaces the session of an earlier attempt to recover, if there was one. */
+    JournalSession openNewSession() {
+        if (session != null) {
+            session.close();
+        }
+        session = journals.open(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
+        return session;
+    }
+
+    boolean isRecovering() {
+        return recovery != null;
+    }
+
+    void onRecovered(long highestSequenceNr) {
+        lastSequenceNr = highestSequenceNr;
+        report(Result.SUCCEEDED, null);
+    }
+
+    /** Ends the recovery, if one is running, and sends the result to the entity. */
+    void report(Result result, @Nullable Throwable cause) {
+        endRecovery();
+        entity.tell(new Report(this, result, cause));
+    }
+
+    /** Runs a step as part of the activation, unless this storage is closed by then. Thread safe. */
+    void runLater(Runnable step) {
+        entity.tell(new Continuation(this, step));
+    }
+
+    /** Handles the outcome of an operation as part of the activation, unless this storage is closed by then. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The continuation carries the outcome.
+    <T> void whenComplete(CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+        operation.whenComplete((result, failure) ->
+                runLater(failure == null ? () -> onSuccess.accept(result) : () -> onFailure.accept(unwrap(failure))));
+    }
+
+    private void append(List<Envelope> entries) {
+        undoApply = null;
+        long firstNr = lastSequenceNr + 1;
+        for (Envelope entry : entries) {
+            lastSequenceNr++;
+            snapshots.count(lastSequenceNr, entry);
+        }
+        reportWhenComplete(type.rollout()
+                .narrowerReaders()
+                .startWrite(
+                        () -> entries.stream()
+                                .filter(StoredEvent.class::isInstance)
+                                .map(entry -> ((StoredEvent) entry).event()),
+                        () -> session().append(firstNr, entries)));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.
+    private void reportWhenComplete(CompletableFuture<?> operation) {
+        operation.whenComplete((result, failure) ->
+                entity.tell(failure == null ? new Report(this, Result.SUCCEEDED, null) : toReport(unwrap(failure))));
+    }
+
+    private Report toReport(Throwable failure) {
+        return failure instanceof RejectedWriteException
+                ? new Report(this, Result.REJECTED, failure.getCause())
+                : new Report(this, Result.FAILED, failure);
+    }
+
+    private void endRecovery() {
+        EventRecovery ended = recovery;
+        if (ended != null) {
+            recovery = null;
+            ended.end();
+        }
+    }
+
+    private static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
+    }
+}

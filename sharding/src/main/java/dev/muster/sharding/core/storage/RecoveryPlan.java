@@ -1,0 +1,93 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines which snapshot an entity recovers from, and which slot its new snapshots go to. That is the slot that has
+ * a snapshot with the current schema, or else the one with the older snapshot, so that another release's snapshots
+ * survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
+ * release reads.
+ *
+ * @param startSnapshot the snapshot to start from; null to replay all events
+ * @param slot the slot for new snapshots
+ * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
+ * @param hasForeignSnapshots whether the other slot holds a snapshot
+ */
+record RecoveryPlan(
+        @Nullable Candidate startSnapshot, SnapshotSlot slot, long unusedSnapshotsUpTo, boolean hasForeignSnapshots) {
+    /** The plan for an entity without snapshots. */
+    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, 0, false);
+
+    /**
+     * The newest snapshot in one slot.
+     *
+     * @param state the state, converted to the current schema; null if the snapshot is unusable
+     * @param deliveryState the delivery state stored with it
+     */
+    record Candidate(
+            SnapshotSlot slot,
+            long sequenceNr,
+            Usability usability,
+            @Nullable Object state,
+            DeliveryRecord deliveryState) {}
+
+    /**
+     * Chooses among the snapshots that were found.
+     *
+     * @param areEventsMissing whether an earlier attempt found a gap in the events, so that a snapshot is accepted even
+     *     if the state would normally be rebuilt instead
+     */
+    static RecoveryPlan of(List<Candidate> candidates, boolean areEventsMissing) {
+        Candidate startSnapshot = newest(
+                candidates,
+                candidate -> areEventsMissing ? candidate.usability() != Usability.UNUSABLE : isUsable(candidate));
+        Candidate currentSchema = newest(candidates, candidate -> candidate.usability() == Usability.USABLE);
+        SnapshotSlot slot = currentSchema == null ? slotWithOlderSnapshot(candidates) : currentSchema.slot();
+        long unusedSnapshotsUpTo = candidates.stream()
+                .filter(candidate -> startSnapshot == null || candidate.slot() != startSnapshot.slot())
+                .mapToLong(Candidate::sequenceNr)
+                .max()
+                .orElse(0);
+        return new RecoveryPlan(
+                startSnapshot,
+                slot,
+                unusedSnapshotsUpTo,
+                candidates.stream().anyMatch(candidate -> candidate.slot() != slot));
+    }
+
+    /** Returns the sequence number of the last event that need not be replayed. */
+    long replayAfterNr() {
+        return startSnapshot == null ? 0 : startSnapshot.sequenceNr();
+    }
+
+    boolean startsFromCurrentSchema() {
+        return startSnapshot != null && startSnapshot.usability() == Usability.USABLE;
+    }
+
+    private static boolean isUsable(Candidate candidate) {
+        return candidate.usability() == Usability.USABLE || candidate.usability() == Usability.USABLE_AFTER_UPCAST;
+    }
+
+    private static SnapshotSlot slotWithOlderSnapshot(List<Candidate> candidates) {
+        return newestSequenceNrIn(candidates, SnapshotSlot.FIRST) <= newestSequenceNrIn(candidates, SnapshotSlot.SECOND)
+                ? SnapshotSlot.FIRST
+                : SnapshotSlot.SECOND;
+    }
+
+    private static long newestSequenceNrIn(List<Candidate> candidates, SnapshotSlot slot) {
+        Candidate newest = newest(candidates, candidate -> candidate.slot() == slot);
+        return newest == null ? 0 : newest.sequenceNr();
+    }
+
+    private static @Nullable Candidate newest(List<Candidate> candidates, Predicate<Candidate> condition) {
+        return candidates.stream()
+                .filter(condition)
+                .max(Comparator.comparingLong(Candidate::sequenceNr))
+                .orElse(null);
+    }
+}

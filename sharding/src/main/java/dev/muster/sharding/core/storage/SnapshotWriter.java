@@ -1,0 +1,223 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Envelope;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe. */
+final class SnapshotWriter {
+    private static final Logger LOG = OneLineLogger.of(SnapshotWriter.class);
+
+    private final EventStorage storage;
+    private final SnapshotInterval sinceSnapshot = new SnapshotInterval();
+
+    /** Null until recovery has chosen where to start. */
+    private @Nullable EventCounter eventCounter;
+
+    /** The slot that holds the snapshots with the current state schema. */
+    private SnapshotSlot slot = SnapshotSlot.FIRST;
+
+    /** Whether the other slot holds snapshots, which have another release's schema. */
+    private boolean hasForeignSnapshots;
+
+    /** The last snapshot that this instance has tried to save, since the current attempt to recover began. */
+    private @Nullable SnapshotMetadata lastSnapshot;
+
+    /** Deletes what that snapshot replaces. Null unless it was saved during the recovery that is still running. */
+    private @Nullable Runnable deferredDeletion;
+
+    /** The sequence number up to which this instance has requested the deletion of events. */
+    private long deletedUpTo;
+
+    SnapshotWriter(EventStorage storage) {
+        this.storage = storage;
+    }
+
+    /** Returns the entity's IDs in the snapshot store, in the order of the slots. */
+    List<String> snapshotIds() {
+        return List.of(idOf(SnapshotSlot.FIRST), idOf(SnapshotSlot.SECOND));
+    }
+
+    /** Adopts the slot that recovery has chosen, and counts from the snapshot that it starts with. */
+    void startFrom(RecoveryPlan plan) {
+        Candidate start = plan.startSnapshot();
+        slot = plan.slot();
+        hasForeignSnapshots = plan.hasForeignSnapshots();
+        eventCounter = EventCounter.restore(
+                keptEvents(), plan.replayAfterNr(), start == null ? DeliveryRecord.EMPTY : start.deliveryState());
+        lastSnapshot = null;
+        deferredDeletion = null;
+        sinceSnapshot.reset();
+    }
+
+    /** Starts counting anew, because the entity was erased at this sequence number. */
+    void startGeneration(long sequenceNr) {
+        eventCounter = new EventCounter(keptEvents(), sequenceNr);
+        sinceSnapshot.reset();
+    }
+
+    /** Counts an entry that was replayed or is being written. */
+    void count(long sequenceNr, Envelope entry) {
+        sinceSnapshot.count(entry);
+        counter().add(sequenceNr, entry instanceof StoredEvent);
+    }
+
+    /**
+     * Catches up after a recovery: saves a snapshot if one is due or belongs in the first slot, and deletes those of
+     * another release if they are no longer needed.
+     */
+    void afterRecovery(EntityStorage.Instance instance, long sequenceNr, boolean isFromCurrentSchema) {
+        boolean isChangingSlot = shouldReturnToFirstSlot();
+        saveIfDue(
+                instance,
+                sequenceNr,
+                isChangingSlot ? 0 : storage.type().snapshots().every(),
+                0);
+        if (isFromCurrentSchema && !isChangingSlot) {
+            deleteForeignSnapshots();
+        }
+        Runnable deletion = deferredDeletion;
+        deferredDeletion = null;
+        if (deletion != null) {
+            deletion.run();
+        }
+    }
+
+    /** Saves the instance's state under a sequence number if {@link SnapshotInterval#isSnapshotDue} says so. */
+    void saveIfDue(EntityStorage.Instance instance, long sequenceNr, int everyEvents, int deliveryStateSize) {
+        if (!sinceSnapshot.isSnapshotDue(everyEvents, deliveryStateSize)) {
+            return;
+        }
+        sinceSnapshot.reset();
+        StoredState snapshot = encode(instance);
+        if (snapshot == null) {
+            return;
+        }
+        // New snapshots go to the first slot, which every release reads, once no other release is running.
+        if (!storage.isRecovering() && shouldReturnToFirstSlot()) {
+            slot = SnapshotSlot.FIRST;
+            hasForeignSnapshots = true;
+        }
+        long deletableTo = counter().deletableUpTo();
+        SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
+                .withMetadata(storage.type().protocol().snapshotSchema().fingerprint());
+        lastSnapshot = metadata;
+        storage.whenComplete(
+                storage.session().saveSnapshot(metadata, snapshot),
+                saved -> onSaved(metadata, deletableTo),
+                cause -> LOG.warn(
+                        "[{}] failed to save a snapshot and continues without it: [{}]", label(), cause.toString()));
+    }
+
+    /** Deletes the snapshots in both slots up to a sequence number. */
+    CompletableFuture<?> deleteAllUpTo(long sequenceNr) {
+        return CompletableFuture.allOf(snapshotIds().stream()
+                .map(id -> storage.session().deleteSnapshots(id, sequenceNr))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Deletes what an interrupted erasure, or a former owner's late snapshot, has left behind. */
+    void deleteErasedGeneration(long endNr) {
+        logFailedDeletion(deleteAllUpTo(endNr));
+    }
+
+    private @Nullable StoredState encode(EntityStorage.Instance instance) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        try {
+            return new StoredState(
+                    storage.type().protocol().encodeState(instance.behavior().state()),
+                    counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()));
+        } catch (Throwable unserializable) { // The accessors of a record are user code.
+            LOG.warn(
+                    "[{}] failed to encode a snapshot and continues without it: [{}]",
+                    label(),
+                    unserializable.getMessage());
+            return null;
+        }
+    }
+
+    private void onSaved(SnapshotMetadata saved, long deletableTo) {
+        logFailedDeletion(storage.session().deleteSnapshots(saved.persistenceId(), saved.sequenceNr() - 1));
+        if (!storage.isRecovering()) {
+            deleteDataReplacedBy(saved, deletableTo);
+        } else if (saved.equals(lastSnapshot)) { // The recovery may still turn out to need the other slot.
+            deferredDeletion = () -> deleteDataReplacedBy(saved, deletableTo);
+        }
+    }
+
+    /** Does nothing for a superseded snapshot, because the slots may have changed their roles since. */
+    private void deleteDataReplacedBy(SnapshotMetadata saved, long deletableTo) {
+        if (!saved.equals(lastSnapshot)) {
+            return;
+        }
+        deleteForeignSnapshots();
+        if (slot == SnapshotSlot.FIRST) {
+            deleteEventsIfDue(deletableTo);
+        }
+    }
+
+    /** Snapshots with other schemas are kept during a rollout, because the other release needs them. */
+    private void deleteForeignSnapshots() {
+        if (hasForeignSnapshots && !storage.type().rollout().isInProgress()) {
+            hasForeignSnapshots = false;
+            logFailedDeletion(storage.session().deleteSnapshots(idOf(slot.other()), Long.MAX_VALUE));
+        }
+    }
+
+    /**
+     * Deletes events that a snapshot has made unnecessary. The more events are kept, the longer a journal may take to
+     * find the first of them, so they are deleted in batches of a tenth of the number kept. Nothing is deleted during a
+     * rollout, because the other release may have to rebuild its state from the events.
+     */
+    private void deleteEventsIfDue(long deletableTo) {
+        long to = EntityGenerations.adjustDeletionLimit(deletableTo);
+        if (to > 0
+                && to - deletedUpTo >= keptEvents() / 10
+                && !storage.type().rollout().isInProgress()) {
+            deletedUpTo = to;
+            storage.whenComplete(
+                    storage.session().deleteTo(to),
+                    deleted -> {},
+                    cause -> LOG.warn(
+                            "[{}] failed to delete old events; retrying after a later snapshot: [{}]",
+                            label(),
+                            cause.toString()));
+        }
+    }
+
+    private void logFailedDeletion(CompletableFuture<?> deletion) {
+        storage.whenComplete(
+                deletion,
+                deleted -> {},
+                cause -> LOG.debug("[{}] failed to delete old snapshots: [{}]", label(), cause.toString()));
+    }
+
+    private boolean shouldReturnToFirstSlot() {
+        return slot != SnapshotSlot.FIRST && !storage.type().rollout().isInProgress();
+    }
+
+    private String idOf(SnapshotSlot snapshotSlot) {
+        return snapshotSlot.snapshotIdOf(
+                storage.type().protocol().name(), storage.entity().entityId());
+    }
+
+    private EventCounter counter() {
+        return Objects.requireNonNull(eventCounter, "recovery has not started");
+    }
+
+    private long keptEvents() {
+        return storage.type().snapshots().keptEvents();
+    }
+
+    private String label() {
+        return storage.entity().label();
+    }
+}

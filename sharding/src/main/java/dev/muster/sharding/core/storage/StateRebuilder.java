@@ -1,0 +1,149 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, using an
+ * instance that is never activated. Only its constructor, its upcasts and {@code apply} run. Not thread safe.
+ */
+public final class StateRebuilder {
+    private final TypeStorage type;
+    private final EntityBehavior behavior;
+    private final Supplier<EntityBehavior> behaviorFactory;
+    private final RecoveryPlan plan;
+    private long replayedTo;
+    private boolean isEmpty;
+    private boolean hasMissingEvents;
+    private @Nullable String failure;
+
+    /**
+     * The result of a rebuild.
+     *
+     * @param state the state, or null if it could not be rebuilt
+     * @param sequenceNr the sequence number of the last entry included
+     * @param fault why the state could not be rebuilt or is incomplete; null if there was no problem
+     * @param isEmpty whether the entity has stored nothing, or nothing since it was last erased
+     */
+    public record Result(
+            @Nullable Object state,
+            long sequenceNr,
+            @Nullable String fault,
+            boolean isEmpty) {}
+
+    /** Reads the journal entries of one entity. */
+    public interface EventSource {
+        /**
+         * Passes the entries from a sequence number on to a consumer. Returns the highest number that the entity had
+         * used when the replay started.
+         */
+        long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
+    }
+
+    private StateRebuilder(TypeStorage type, RecoveryPlan plan, Supplier<EntityBehavior> behaviorFactory) {
+        this.type = type;
+        this.plan = plan;
+        this.behavior = behaviorFactory.get();
+        this.behaviorFactory = behaviorFactory;
+        this.replayedTo = plan.replayAfterNr();
+        Candidate start = plan.startSnapshot();
+        this.isEmpty = start == null;
+        if (start != null && start.state() != null) {
+            behavior.restoreState(start.state());
+        }
+    }
+
+    /**
+     * Rebuilds the state of an entity. If events are missing, it starts over once, because the owner may just have
+     * deleted them after a newer snapshot.
+     *
+     * @param behaviorFactory creates and opens the behavior of a new instance of the entity
+     * @param snapshots returns the newest snapshot that is stored under an ID
+     */
+    public static Result rebuild(
+            TypeStorage type,
+            String entityId,
+            Supplier<EntityBehavior> behaviorFactory,
+            Function<String, Optional<SelectedSnapshot>> snapshots,
+            EventSource eventSource) {
+        StateRebuilder first = new StateRebuilder(
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
+        Result result = first.run(eventSource);
+        return first.hasMissingEvents
+                ? new StateRebuilder(
+                                type,
+                                RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true),
+                                behaviorFactory)
+                        .run(eventSource)
+                : result;
+    }
+
+    private Result run(EventSource eventSource) {
+        handleGapUpTo(eventSource.replay(replayedTo + 1, this::replay));
+        if (failure != null) {
+            return new Result(null, replayedTo, failure, false);
+        }
+        return new Result(
+                behavior.state(),
+                replayedTo,
+                hasMissingEvents ? "events are missing, and no snapshot contains them" : null,
+                isEmpty && !hasMissingEvents);
+    }
+
+    private void replay(PersistentRepr stored) {
+        if (failure == null && stored.sequenceNr() <= replayedTo) {
+            failure = "two owners have stored an event with the number " + stored.sequenceNr();
+        }
+        handleGapUpTo(stored.sequenceNr() - 1);
+        if (failure != null) {
+            return;
+        }
+        try {
+            if (!(stored.payload() instanceof StoredDeliveryState)) {
+                behavior.replayEvent(type.decodeEvent(stored.payload()));
+            }
+            replayedTo = stored.sequenceNr();
+            isEmpty = false;
+        } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
+            failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;
+        }
+    }
+
+    private void handleGapUpTo(long sequenceNr) {
+        if (failure != null || sequenceNr <= replayedTo) {
+            return;
+        }
+        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+            behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
+            isEmpty = true;
+        } else {
+            hasMissingEvents = true;
+            if (plan.unusedSnapshotsUpTo() > replayedTo) {
+                failure = "events from number " + (replayedTo + 1)
+                        + " on are deleted, and the snapshot that contains them has another state schema"
+                        + " or was not written by Muster";
+            }
+        }
+        replayedTo = sequenceNr;
+    }
+
+    private static List<Candidate> loadSnapshotCandidates(
+            TypeStorage type, String entityId, Function<String, Optional<SelectedSnapshot>> snapshots) {
+        List<Candidate> found = new ArrayList<>();
+        for (SnapshotSlot slot : SnapshotSlot.values()) {
+            snapshots
+                    .apply(slot.snapshotIdOf(type.protocol().name(), entityId))
+                    .ifPresent(snapshot -> found.add(type.evaluateSnapshot(slot, snapshot, unreadable -> {})));
+        }
+        return found;
+    }
+}

@@ -1,0 +1,224 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
+import dev.muster.sharding.core.storage.StoredState.Checkpoint;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.PreservedComponents;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores an entity's whole state in Pekko's durable state store. Each write carries the previous revision plus one, so
+ * the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
+ * {@link PatchLog} instead.
+ */
+final class StateStorage implements EntityStorage {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final Client entity;
+    private final TypeStorage type;
+    private final DurableStateUpdateStore<Object> store;
+    private final Platform platform;
+    private final String persistenceId;
+    private final Supplier<EntityJournals> journals;
+    private long revision;
+
+    private @Nullable UnreadableData unreadableData;
+
+    /** The state of the last write or of the recovery. */
+    private @Nullable Object lastState;
+    /** Null if no state is stored, or if its type is immutable. */
+    private @Nullable StateBackup backup;
+
+    /** The most recent patch log, which may have ended. */
+    private @Nullable PatchLog patchLog;
+    /**
+     * The fields of the recovered state that only another release knows. They are copied into every state that this
+     * node stores during a rollout.
+     */
+    private PreservedComponents keptComponents = PreservedComponents.NONE;
+
+    StateStorage(
+            Client entity,
+            TypeStorage type,
+            DurableStateUpdateStore<Object> store,
+            Supplier<EntityJournals> journals,
+            Platform platform) {
+        this.journals = journals;
+        this.platform = platform;
+        this.entity = entity;
+        this.type = type;
+        this.store = store;
+        this.persistenceId = TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
+    }
+
+    @Override
+    public String displayName() {
+        return "the state store";
+    }
+
+    @Override
+    public @Nullable UnreadableData unreadableData() {
+        return unreadableData;
+    }
+
+    @Override
+    public void recover(Instance instance) {
+        reportWhenComplete(withTimeout(store.getObject(persistenceId), READ_TIMEOUT)
+                .thenCompose(stored -> recoverFrom(instance, stored)));
+    }
+
+    @Override
+    public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
+        EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
+        StoredState stored = new StoredState(
+                type.rollout().isInProgress() ? keptComponents.mergeInto(encoded) : encoded, deliveryState.get());
+        return new EncodedWrite(
+                stored.state().cbor().size(),
+                () -> reportWhenComplete(type.rollout()
+                        .narrowerReaders()
+                        .startWrite(() -> Stream.of(stored.state()), () -> write(state, stored))));
+    }
+
+    /**
+     * The store keeps the revision after a deletion, so a former owner cannot bring the entity back with a late write.
+     * A patch log is ended first, so that no patch outlives the record.
+     */
+    @Override
+    public void erase() {
+        PatchLog log = activeLog();
+        reportWhenComplete(
+                log == null ? deleteRecord() : log.end().thenComposeAsync(ended -> deleteRecord(), this::runLater));
+    }
+
+    @Override
+    public void restoreCommittedState(Instance instance) {
+        if (backup != null) {
+            backup.restore(instance.behavior());
+        } else if (type.protocol().hasMutableState()) {
+            instance.behavior().restoreState(instance.newInitialState());
+        }
+    }
+
+    @Override
+    public void close() {
+        if (patchLog != null) {
+            patchLog.close();
+        }
+    }
+
+    private void setLastState(Object state, StoredState stored) {
+        lastState = state;
+        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), stored.state()) : null;
+    }
+
+    private CompletableFuture<?> write(Object state, StoredState stored) {
+        Object previous = lastState;
+        setLastState(state, stored);
+        PatchLog log = activeLog();
+        boolean usesLog = PatchPolicy.usesLog(previous, state, stored.deliveryState(), log != null);
+        if (log == null) {
+            return usesLog ? openLog().start(stored) : writeRecord(stored);
+        }
+        if (!usesLog) {
+            return log.append(stored, FollowUp.END);
+        }
+        return log.append(stored, PatchPolicy.changesStatus(previous, state) ? FollowUp.CHECKPOINT : FollowUp.NONE);
+    }
+
+    private CompletableFuture<?> writeRecord(StoredState stored) {
+        revision++;
+        return withTimeout(store.upsertObject(persistenceId, revision, stored, ""), WRITE_TIMEOUT);
+    }
+
+    private CompletableFuture<?> deleteRecord() {
+        revision++;
+        return withTimeout(store.deleteObject(persistenceId, revision), WRITE_TIMEOUT);
+    }
+
+    private @Nullable PatchLog activeLog() {
+        return patchLog == null || patchLog.hasEnded() ? null : patchLog;
+    }
+
+    private PatchLog openLog() {
+        String logId = PatchedState.logIdOf(persistenceId);
+        patchLog = new PatchLog(logId, journals.get().open(logId), this::writeRecord, this::runLater);
+        return patchLog;
+    }
+
+    /** Runs a step as part of the activation, unless this storage is closed by then. Thread safe. */
+    private void runLater(Runnable step) {
+        entity.tell(new Continuation(this, step));
+    }
+
+    private CompletableFuture<Void> recoverFrom(Instance instance, GetObjectResult<Object> stored) {
+        revision = stored.revision();
+        if (stored.value().orElse(null) instanceof StoredState record) {
+            Checkpoint checkpoint = record.checkpoint();
+            if (checkpoint != null) {
+                return CompletableFuture.supplyAsync(this::openLog, this::runLater)
+                        .thenComposeAsync(log -> log.recover(record, checkpoint), this::runLater)
+                        .thenAccept(current -> restore(instance, current));
+            }
+        }
+        restore(instance, stored);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private void restore(Instance instance, GetObjectResult<Object> stored) {
+        stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
+            if (revision > 0) {
+                instance.getOrCreateTracker()
+                        .startNewGeneration(instance.behavior().now());
+            }
+        });
+    }
+
+    private void restore(Instance instance, Object value) {
+        try {
+            if (!(value instanceof StoredState stored)) {
+                throw UnreadableData.foreignDataFailure("the stored state of " + entity.label(), value);
+            }
+            decodeInto(instance, stored);
+        } catch (Throwable thrown) { // Constructors and upcasts are user code.
+            unreadableData = UnreadableData.ofState(type.protocol(), value, thrown);
+            throw thrown;
+        }
+    }
+
+    private void decodeInto(Instance instance, StoredState stored) {
+        keptComponents = type.rollout().isInProgress()
+                ? type.protocol().extractPreservedComponents(stored.state())
+                : PreservedComponents.NONE;
+        Object state = type.protocol().decodeState(stored.state());
+        setLastState(state, stored);
+        instance.behavior().restoreState(state);
+        instance.restoreDeliveryState(stored.deliveryState());
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the report carries the outcome
+    private void reportWhenComplete(CompletableFuture<?> outcome) {
+        outcome.whenComplete((done, failure) -> entity.tell(
+                new Report(this, failure == null ? Result.SUCCEEDED : Result.FAILED, unwrapCause(failure))));
+    }
+
+    /** Returns a copy of the store's future that fails after the timeout. The original future is not affected. */
+    private <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
+        return platform.orTimeout(operation.toCompletableFuture().copy(), timeout);
+    }
+
+    private static @Nullable Throwable unwrapCause(@Nullable Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+}

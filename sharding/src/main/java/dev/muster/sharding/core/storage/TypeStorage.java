@@ -1,0 +1,101 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.SnapshotSettings;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+
+/**
+ * The persistence configuration of one entity type, and the factory for the storage of its instances.
+ *
+ * @param rollout tracks whether another release also hosts this type
+ * @param rebuildLimiter lets only one entity on the node replay a long event history at a time
+ */
+public record TypeStorage(
+        TypeProtocol protocol, RolloutGuard rollout, SnapshotSettings snapshots, RebuildLimiter rebuildLimiter) {
+    /** Creates the storage for one entity instance. */
+    public EntityStorage open(EntityStorage.Client entity, ActorSystem system) {
+        if (protocol.isEventSourced()) {
+            return new EventStorage(entity, this, EntityJournals.of(system));
+        }
+        return protocol.isDurable()
+                ? new StateStorage(
+                        entity, this, durableStateStore(system), () -> EntityJournals.of(system), Platform.of(system))
+                : EntityStorage.NONE;
+    }
+
+    /**
+     * Returns the durable state store, which Pekko opens on first use.
+     *
+     * @throws IllegalArgumentException if the actor system has no durable state store
+     */
+    @SuppressWarnings("unchecked") // a class literal cannot carry the store's type argument
+    public static DurableStateUpdateStore<Object> durableStateStore(ActorSystem system) {
+        return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
+    }
+
+    /** Throws {@link IllegalArgumentException} unless the entity type is event sourced or durable. */
+    public static void requirePersistent(TypeProtocol protocol) {
+        if (!protocol.isPersistent()) {
+            throw new IllegalArgumentException(
+                    protocol.name() + " stores nothing: its entities keep their state in memory only");
+        }
+    }
+
+    public static String persistenceIdOf(String typeName, String entityId) {
+        return typeName + "|" + entityId;
+    }
+
+    /** Returns the ids under which the snapshots of an entity may be stored. */
+    public static List<String> snapshotIdsOf(String typeName, String entityId) {
+        return Stream.of(SnapshotSlot.values())
+                .map(slot -> slot.snapshotIdOf(typeName, entityId))
+                .toList();
+    }
+
+    /**
+     * Decodes the payload of a journal entry as an event.
+     *
+     * @throws UnserializableMessage if it is not an event of this entity type
+     */
+    public Object decodeEvent(Object stored) {
+        if (stored instanceof StoredEvent event) {
+            return protocol.decodeEvent(event.event());
+        }
+        throw new UnserializableMessage("the journal contains a "
+                + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
+    }
+
+    /**
+     * Decodes a snapshot and determines whether recovery can use it. If decoding fails, the snapshot is marked unusable
+     * and the exception is passed to {@code onUnreadable}.
+     */
+    Candidate evaluateSnapshot(
+            SnapshotSlot slot, SelectedSnapshot snapshot, Consumer<UnserializableMessage> onUnreadable) {
+        long sequenceNr = snapshot.metadata().sequenceNr();
+        if (snapshot.snapshot() instanceof StoredState stored) {
+            Object marker = snapshot.metadata().metadata().getOrElse(() -> null);
+            Usability usability =
+                    protocol.snapshotSchema().usabilityOf(stored.state(), marker == null ? null : marker.toString());
+            try {
+                Object state = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
+                return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState());
+            } catch (UnserializableMessage failure) {
+                onUnreadable.accept(failure);
+            }
+        }
+        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY);
+    }
+}

@@ -1,0 +1,169 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.sharding.foundation.codec.Component.Presence;
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An encoding in which equal values have equal bytes, for values that are identified by their bytes. The ordinary
+ * decoder can read it.
+ *
+ * <p>It differs from the ordinary encoding in three ways. Components and map entries are sorted by name. The elements
+ * of a set are sorted by their bytes. A component is omitted if it is null, zero, false or empty and the decoder would
+ * fill in that same value, so adding such a component to a class does not change the bytes of existing values. Other
+ * Kotlin defaults are written, because they may depend on the time or the release.
+ *
+ * <p>Stored elements of replicated data depend on these rules, so they must never change.
+ */
+public final class CanonicalEncoding {
+    private static final String TYPE_PROPERTY = "@type";
+
+    private CanonicalEncoding() {}
+
+    /**
+     * Encodes a value of the codec's type.
+     *
+     * @throws dev.muster.sharding.UnserializableMessage if the codec cannot encode it
+     */
+    public static Cbor encode(TypeCodec codec, Object value) {
+        return new Cbor(
+                toBytes(normalize(value, WireCodec.readTree(codec.encode(value).bytes()))));
+    }
+
+    private static byte[] toBytes(JsonNode node) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator out = WireCodec.MAPPER.createGenerator(bytes)) {
+            write(node, out);
+        } catch (IOException impossible) {
+            throw new AssertionError("Failed to re-encode a value that was already encoded once", impossible);
+        }
+        return bytes.toByteArray();
+    }
+
+    /**
+     * Writes every object and array with an explicit size. Whether Jackson does that for a tree depends on the Jackson
+     * version that the application uses.
+     */
+    private static void write(JsonNode node, JsonGenerator out) throws IOException {
+        if (node.isObject()) {
+            out.writeStartObject(node, node.size());
+            for (Map.Entry<String, JsonNode> entry : node.properties()) {
+                out.writeFieldName(entry.getKey());
+                write(entry.getValue(), out);
+            }
+            out.writeEndObject();
+        } else if (node.isArray()) {
+            out.writeStartArray(node, node.size());
+            for (JsonNode element : node) {
+                write(element, out);
+            }
+            out.writeEndArray();
+        } else {
+            node.serialize(out, WireCodec.MAPPER.getSerializerProviderInstance());
+        }
+    }
+
+    /** Walks a value and its ordinary encoding side by side. */
+    private static JsonNode normalize(@Nullable Object value, JsonNode encoded) {
+        if (value == null || !encoded.isContainerNode()) {
+            return encoded;
+        } else if (value instanceof Optional<?> optional) {
+            return normalize(optional.orElse(null), encoded);
+        } else if (KotlinValueClass.isValueClass(value.getClass())) {
+            return normalize(KotlinValueClass.of(value.getClass()).unwrap(value), encoded);
+        } else if (value instanceof Map<?, ?> map) {
+            SortedMap<String, JsonNode> entries = new TreeMap<>();
+            Iterator<?> values = map.values().iterator();
+            encoded.properties()
+                    .forEach(entry -> entries.put(entry.getKey(), normalize(values.next(), entry.getValue())));
+            return WireCodec.MAPPER.createObjectNode().setAll(entries);
+        } else if (value instanceof Object[] array) {
+            return normalizeElements(Arrays.asList(array), encoded);
+        } else if (value instanceof Collection<?> elements) {
+            return normalizeElements(elements, encoded);
+        }
+        // This test comes last because Kotlin's empty collections are Kotlin objects, and so are record-like too.
+        return Component.isRecordLike(value.getClass()) ? normalizeRecord(value, encoded) : encoded;
+    }
+
+    private static ArrayNode normalizeElements(Collection<?> elements, JsonNode encoded) {
+        List<JsonNode> nodes = new ArrayList<>();
+        for (Object element : elements) {
+            nodes.add(normalize(element, encoded.get(nodes.size())));
+        }
+        if (!(elements instanceof Set<?>)) {
+            return WireCodec.MAPPER.createArrayNode().addAll(nodes);
+        }
+        return WireCodec.MAPPER
+                .createArrayNode()
+                .addAll(nodes.stream()
+                        .map(node -> Map.entry(toBytes(node), node))
+                        .sorted(Map.Entry.comparingByKey(Arrays::compareUnsigned))
+                        .map(Map.Entry::getValue)
+                        .toList());
+    }
+
+    private static ObjectNode normalizeRecord(Object record, JsonNode encoded) {
+        List<Component> components = Component.listOf(record.getClass());
+        SortedMap<String, JsonNode> retained = new TreeMap<>();
+        for (int index = 0; index < components.size(); index++) {
+            Component component = components.get(index);
+            Object value = component.readValue(record);
+            String name = WireNames.nameOf(component);
+            JsonNode encodedComponent = encoded.get(name);
+            if (!ReadabilityChecker.isEmptyValue(encodedComponent)
+                    || !isDecoderDefault(record, index, value, encodedComponent)) {
+                retained.put(name, normalize(value, encodedComponent));
+            }
+        }
+        ObjectNode result = WireCodec.MAPPER.createObjectNode();
+        if (encoded.has(TYPE_PROPERTY)) {
+            result.set(TYPE_PROPERTY, encoded.get(TYPE_PROPERTY));
+        }
+        return result.setAll(retained);
+    }
+
+    /** Returns whether the decoder would fill in {@code value} if the component at {@code index} were missing. */
+    private static boolean isDecoderDefault(Object record, int index, @Nullable Object value, JsonNode encoded) {
+        Class<?> type = record.getClass();
+        List<Component> components = Component.listOf(type);
+        Component component = components.get(index);
+        if (type.isRecord() || !KotlinClass.of(type).hasDefault(index)) {
+            return component.presence() != Presence.REQUIRED
+                    && (encoded.isNull()
+                            || Objects.equals(
+                                    value,
+                                    KotlinClass.defaultValueOf(component.field().getType())));
+        }
+        @Nullable Object[] arguments = new Object[components.size()];
+        for (int other = 0; other < arguments.length; other++) {
+            arguments[other] = components.get(other).readValue(record);
+        }
+        BitSet omitted = new BitSet();
+        omitted.set(index);
+        try {
+            return Objects.deepEquals(
+                    value, component.readValue(KotlinClass.of(type).create(arguments, omitted)));
+        } catch (ReflectiveOperationException rejectedByConstructor) {
+            return false;
+        }
+    }
+}

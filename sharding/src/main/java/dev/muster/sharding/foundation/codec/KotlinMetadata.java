@@ -1,0 +1,222 @@
+package dev.muster.sharding.foundation.codec;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.annotation.Annotation;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.protobufv3.internal.ByteString;
+import org.apache.pekko.protobufv3.internal.CodedInputStream;
+import org.apache.pekko.protobufv3.internal.UnknownFieldSet;
+
+/**
+ * The information about a Kotlin class that Java reflection lacks, parsed from its {@code kotlin.Metadata} annotation
+ * without a Kotlin library.
+ *
+ * <p>The annotation's {@code d1} holds two Protocol Buffers messages, one byte per character: a length-prefixed
+ * description of the string table, and the class. Names are indexes into {@code d2}. The field numbers and flags below
+ * come from {@code metadata.proto} in the Kotlin compiler. They are stable, because every compiler must read libraries
+ * that earlier compilers built.
+ *
+ * @param parameters the parameters of the primary constructor
+ * @param sealedSubclasses the binary names of the subclasses; the JVM's own list exists only in classes compiled for
+ *     Java 17 or later
+ */
+record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealedSubclasses) {
+    private static final int CLASS_FLAGS = 1;
+    private static final int CLASS_TYPE_PARAMETER = 5;
+    private static final int CLASS_CONSTRUCTOR = 8;
+    private static final int CLASS_SEALED_SUBCLASS = 16;
+    private static final int CLASS_TYPE_TABLE = 30;
+    private static final int TYPE_TABLE_TYPE = 1;
+    private static final int CONSTRUCTOR_FLAGS = 1;
+    private static final int CONSTRUCTOR_PARAMETER = 2;
+    private static final int PARAMETER_FLAGS = 1;
+    private static final int PARAMETER_NAME = 2;
+    private static final int PARAMETER_TYPE = 3;
+    private static final int PARAMETER_TYPE_ID = 5;
+    private static final int TYPE_ARGUMENT = 2;
+    private static final int TYPE_NULLABLE = 3;
+    private static final int TYPE_CLASS_NAME = 6;
+    private static final int TYPE_PARAMETER_REFERENCE = 7;
+    private static final int TYPE_PARAMETER_ID = 1;
+    private static final int ARGUMENT_TYPE = 2;
+    private static final int ARGUMENT_TYPE_ID = 3;
+
+    private static final int MODALITY_MASK = 3 << 4;
+    private static final int MODALITY_SEALED = 3 << 4;
+    private static final int CLASS_KIND_MASK = 7 << 6;
+    private static final int CLASS_KIND_ENUM = 2 << 6;
+    private static final int CLASS_KIND_OBJECT = 5 << 6;
+    private static final int IS_DATA = 1 << 10;
+    private static final int IS_VALUE = 1 << 13;
+    private static final int IS_SECONDARY_CONSTRUCTOR = 1 << 4;
+    private static final int HAS_DEFAULT = 1 << 1;
+
+    private static final KotlinMetadata JAVA = new KotlinMetadata(Kind.JAVA, List.of(), List.of());
+
+    private static final ClassValue<KotlinMetadata> CACHE = new ClassValue<>() {
+        @Override
+        protected KotlinMetadata computeValue(Class<?> type) {
+            for (Annotation annotation : type.getDeclaredAnnotations()) {
+                if (annotation.annotationType().getName().equals("kotlin.Metadata")) {
+                    return parseAnnotation(type, annotation);
+                }
+            }
+            return JAVA;
+        }
+    };
+
+    enum Kind {
+        /** Not compiled from Kotlin, or compiled to a record by {@code @JvmRecord}. */
+        JAVA,
+        DATA_CLASS,
+        OBJECT,
+        VALUE_CLASS,
+        SEALED,
+        OTHER
+    }
+
+    /**
+     * A constructor parameter.
+     *
+     * @param className the binary name of its declared class; empty for a built-in type or a type parameter
+     * @param isNullable also true for a type parameter, whose argument may be nullable
+     */
+    record Parameter(String name, String className, boolean isNullable, boolean hasDefault, Nullability nullability) {}
+
+    static KotlinMetadata of(Class<?> type) {
+        return CACHE.get(type);
+    }
+
+    /** Loads a class that the metadata of {@code owner} names; empty for a type that exists only in Kotlin source. */
+    static Optional<Class<?>> loadClass(String className, Class<?> owner) {
+        try {
+            return Optional.of(Class.forName(className, false, owner.getClassLoader()));
+        } catch (ClassNotFoundException builtIn) {
+            return Optional.empty();
+        }
+    }
+
+    private static KotlinMetadata parseAnnotation(Class<?> type, Annotation annotation) {
+        if (type.isRecord()) {
+            return JAVA;
+        }
+        try {
+            String data = String.join("", (String[]) readAnnotationElement(annotation, "d1"));
+            boolean isClass = readAnnotationElement(annotation, "k").equals(1);
+            if (!isClass || !data.startsWith("\0")) {
+                return new KotlinMetadata(Kind.OTHER, List.of(), List.of());
+            }
+            InputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
+            UnknownFieldSet.newBuilder().mergeDelimitedFrom(in);
+            return parse(UnknownFieldSet.parseFrom(in), (String[]) readAnnotationElement(annotation, "d2"));
+        } catch (IOException | ReflectiveOperationException | IndexOutOfBoundsException unreadable) {
+            throw new IllegalArgumentException(
+                    "Failed to read the Kotlin metadata of " + type.getName() + "; annotate the class with @JvmRecord",
+                    unreadable);
+        }
+    }
+
+    private static Object readAnnotationElement(Annotation annotation, String name)
+            throws ReflectiveOperationException {
+        return annotation.annotationType().getMethod(name).invoke(annotation);
+    }
+
+    private static KotlinMetadata parse(UnknownFieldSet type, String[] strings) throws IOException {
+        List<Parameter> parameters = new ArrayList<>();
+        for (UnknownFieldSet constructor : readMessageFields(type, CLASS_CONSTRUCTOR)) {
+            if ((readIntField(constructor, CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
+                for (UnknownFieldSet parameter : readMessageFields(constructor, CONSTRUCTOR_PARAMETER)) {
+                    parameters.add(parseParameter(parameter, type, strings));
+                }
+            }
+        }
+        List<String> subclasses = new ArrayList<>();
+        for (ByteString packed : type.getField(CLASS_SEALED_SUBCLASS).getLengthDelimitedList()) {
+            CodedInputStream indexes = packed.newCodedInput();
+            while (!indexes.isAtEnd()) {
+                subclasses.add(toBinaryName(strings[indexes.readInt32()]));
+            }
+        }
+        return new KotlinMetadata(
+                parseKind(readIntField(type, CLASS_FLAGS)), List.copyOf(parameters), List.copyOf(subclasses));
+    }
+
+    private static Kind parseKind(int flags) {
+        int classKind = flags & CLASS_KIND_MASK;
+        if (classKind == CLASS_KIND_OBJECT) {
+            return Kind.OBJECT;
+        } else if ((flags & IS_DATA) != 0) {
+            return Kind.DATA_CLASS;
+        } else if ((flags & IS_VALUE) != 0) {
+            return Kind.VALUE_CLASS;
+        }
+        return (flags & MODALITY_MASK) == MODALITY_SEALED && classKind != CLASS_KIND_ENUM ? Kind.SEALED : Kind.OTHER;
+    }
+
+    private static Parameter parseParameter(UnknownFieldSet parameter, UnknownFieldSet owner, String[] strings)
+            throws IOException {
+        UnknownFieldSet type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
+        boolean isClass = type.hasField(TYPE_CLASS_NAME);
+        return new Parameter(
+                strings[readIntField(parameter, PARAMETER_NAME)],
+                isClass ? toBinaryName(strings[readIntField(type, TYPE_CLASS_NAME)]) : "",
+                !isClass || readIntField(type, TYPE_NULLABLE) != 0,
+                (readIntField(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0,
+                parseNullability(type, owner));
+    }
+
+    /** A type is either stored in place or referenced by its index in the class's type table. */
+    private static UnknownFieldSet readType(UnknownFieldSet message, int typeField, int idField, UnknownFieldSet owner)
+            throws IOException {
+        return message.hasField(typeField)
+                ? readMessageFields(message, typeField).get(0)
+                : readMessageFields(readMessageFields(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
+                        .get(readIntField(message, idField));
+    }
+
+    private static Nullability parseNullability(UnknownFieldSet type, UnknownFieldSet owner) throws IOException {
+        List<Nullability> arguments = new ArrayList<>();
+        for (UnknownFieldSet argument : readMessageFields(type, TYPE_ARGUMENT)) {
+            boolean isStar = !argument.hasField(ARGUMENT_TYPE) && !argument.hasField(ARGUMENT_TYPE_ID);
+            arguments.add(
+                    isStar
+                            ? Nullability.NONE
+                            : parseNullability(readType(argument, ARGUMENT_TYPE, ARGUMENT_TYPE_ID, owner), owner));
+        }
+        int typeParameter = type.hasField(TYPE_PARAMETER_REFERENCE)
+                ? readMessageFields(owner, CLASS_TYPE_PARAMETER).stream()
+                        .map(parameter -> readIntField(parameter, TYPE_PARAMETER_ID))
+                        .toList()
+                        .indexOf(readIntField(type, TYPE_PARAMETER_REFERENCE))
+                : -1;
+        return new Nullability(readIntField(type, TYPE_NULLABLE) != 0, List.copyOf(arguments), typeParameter);
+    }
+
+    /** Converts {@code La/Outer$Inner;} or {@code a/Outer.Inner} to {@code a.Outer$Inner}. */
+    private static String toBinaryName(String name) {
+        String path = name.endsWith(";") ? name.substring(1, name.length() - 1) : name;
+        return path.replace('.', '$').replace('/', '.');
+    }
+
+    /**
+     * Returns 0 for an absent field. Absent flags have a default value, but it sets none of the bits that are used
+     * here.
+     */
+    private static int readIntField(UnknownFieldSet message, int field) {
+        List<Long> values = message.getField(field).getVarintList();
+        return values.isEmpty() ? 0 : values.get(0).intValue();
+    }
+
+    private static List<UnknownFieldSet> readMessageFields(UnknownFieldSet message, int field) throws IOException {
+        List<UnknownFieldSet> messages = new ArrayList<>();
+        for (ByteString bytes : message.getField(field).getLengthDelimitedList()) {
+            messages.add(UnknownFieldSet.parseFrom(bytes));
+        }
+        return messages;
+    }
+}

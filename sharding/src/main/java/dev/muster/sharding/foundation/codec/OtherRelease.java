@@ -1,0 +1,68 @@
+package dev.muster.sharding.foundation.codec;
+
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Another release that is running in the cluster or may be rolled back to, and so must be able to read the requests and
+ * replies that this node stores.
+ *
+ * <p>Most requests are identical in both releases, which a comparison of the schemas shows. A value is inspected only
+ * if the schemas differ, so a request with a new component can be stored as long as that component is empty.
+ *
+ * @param localSchemas the schemas of this release's persistent entity types, by name
+ * @param otherSchemas the schemas of the other release's persistent entity types, by name
+ */
+public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, EntitySchema> otherSchemas) {
+    public OtherRelease {
+        localSchemas = Map.copyOf(localSchemas);
+        otherSchemas = Map.copyOf(otherSchemas);
+    }
+
+    /**
+     * Describes what would prevent the other release from delivering a message or reminder; empty if it can deliver it.
+     *
+     * @param senderType the type of the entity that stores the request
+     */
+    Optional<String> findUnreadableInRequest(String senderType, String receiverType, EncodedValue request) {
+        EntitySchema reader = otherSchemas.get(receiverType);
+        if (reader == null) {
+            // If the other release hosts neither type, it never reads the request.
+            return otherSchemas.containsKey(senderType)
+                    ? Optional.of("a message to the entity type " + receiverType)
+                    : Optional.empty();
+        }
+        return compareWith(reader).canReadEveryRequestValue(request.name())
+                ? Optional.empty()
+                : new ReadabilityChecker(reader)
+                        .withTextCheck(TextValueCodecs::isValidText)
+                        .findUnreadableInRequest(
+                                request.name(),
+                                WireCodec.readTree(request.cbor().bytes()));
+    }
+
+    /** Describes the part of a stored reply that the other release cannot decode; empty if there is none. */
+    Optional<String> findUnreadableInReply(String entityType, String requestName, Cbor reply) {
+        EntitySchema reader = otherSchemas.get(entityType);
+        return reader == null || compareWith(reader).canReadEveryReplyValue(requestName)
+                ? Optional.empty()
+                : new ReadabilityChecker(reader)
+                        .withTextCheck(TextValueCodecs::isValidText)
+                        .findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
+    }
+
+    boolean canReadEveryReply(String entityType, String requestName) {
+        EntitySchema reader = otherSchemas.get(entityType);
+        return reader == null || compareWith(reader).canReadEveryReplyValue(requestName);
+    }
+
+    private SchemaComparison compareWith(EntitySchema reader) {
+        return new SchemaComparison(
+                localSchemas.getOrDefault(reader.typeName(), EntitySchema.empty(reader.typeName())),
+                reader,
+                name -> true);
+    }
+}

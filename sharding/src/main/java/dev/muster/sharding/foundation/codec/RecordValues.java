@@ -1,0 +1,21 @@
+package dev.muster.sharding.foundation.codec;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the components of records and of Kotlin's data classes. */
+public final class RecordValues {
+    private RecordValues() {}
+
+    public static boolean isRecordLike(Object value) {
+        return Component.isRecordLike(value.getClass());
+    }
+
+    /** Returns the values in the order of their declaration. Runs the accessors, which are user code. */
+    public static List<@Nullable Object> of(Object record) {
+        List<@Nullable Object> values = new ArrayList<>();
+        Component.listOf(record.getClass()).forEach(component -> values.add(component.readValue(record)));
+        return values;
+    }
+}

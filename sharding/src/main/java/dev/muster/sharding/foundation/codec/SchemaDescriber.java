@@ -1,0 +1,355 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.foundation.schema.DeclaredChange;
+import java.lang.invoke.MethodType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies that types can be serialized, and describes them in protocol lines that are identical on all nodes with the
+ * same types. It supports records, enums, sealed interfaces, lists, sets, maps, arrays and JDK value types. Kotlin data
+ * classes and objects are described as records.
+ *
+ * <p>The descriptions are hashed, stored and compared between releases, so their format must not change.
+ */
+final class SchemaDescriber {
+    private static final Set<Class<?>> SCALAR_TYPES = union(
+            TextValueCodecs.supportedTypes(),
+            Boolean.class,
+            Byte.class,
+            Short.class,
+            Integer.class,
+            Long.class,
+            Float.class,
+            Double.class,
+            Character.class,
+            String.class,
+            BigDecimal.class,
+            BigInteger.class,
+            UUID.class,
+            Void.class);
+    private static final Set<Class<?>> MAP_KEY_TYPES =
+            union(TextValueCodecs.supportedTypes(), String.class, Integer.class, Long.class, UUID.class);
+    private static final Set<Class<?>> SEQUENCE_TYPES =
+            Set.of(List.class, Set.class, SortedSet.class, Collection.class);
+    private static final Set<Class<?>> MAP_TYPES = Set.of(Map.class, SortedMap.class);
+    private static final String SUPPORTED_TYPES_TEXT =
+            "records, enums, sealed interfaces of these, arrays, Collection, List, Set, SortedSet, "
+                    + "Map, SortedMap, Optional, OptionalInt, OptionalLong, OptionalDouble, primitive types, "
+                    + joinSimpleNames(SCALAR_TYPES);
+
+    private final String entityTypeName;
+    private final Set<JavaType> seen = new HashSet<>();
+    /**
+     * The value classes that are currently being described. They are described inline, so one that contains itself
+     * would recurse forever.
+     */
+    private final Set<Class<?>> valueClassesInProgress = new HashSet<>();
+
+    private final TreeSet<String> typeLines = new TreeSet<>();
+    /** Enum lines that list the constants by {@code toString()}. The protocol hash uses these. */
+    private final TreeSet<String> enumLinesByToString = new TreeSet<>();
+    /** Enum lines that list the constants by {@code name()}, which is how they are encoded. */
+    private final TreeSet<String> enumLinesByName = new TreeSet<>();
+
+    private final TreeSet<String> explicitNames = new TreeSet<>();
+    private final List<DeclaredChange> declaredChanges = new ArrayList<>();
+
+    SchemaDescriber(String entityTypeName) {
+        this.entityTypeName = entityTypeName;
+    }
+
+    /**
+     * Returns whether values of a type that {@link #describe} accepts are deeply immutable, so that they can be shared
+     * instead of copied. That holds for scalars, and for records and sealed types that contain only such values. A
+     * mutable subclass of {@code BigDecimal} or {@code BigInteger} would break the contract of those classes, and is
+     * not considered.
+     */
+    static boolean isDeeplyImmutable(JavaType type) {
+        return isDeeplyImmutable(type, new HashSet<>());
+    }
+
+    private static boolean isDeeplyImmutable(JavaType type, Set<JavaType> visited) {
+        Class<?> raw = type.getRawClass();
+        if (raw.isPrimitive() || SCALAR_TYPES.contains(raw) || raw.isEnum() || !visited.add(type)) {
+            return true;
+        }
+        JavaType content = wrappedType(type);
+        if (content != null) {
+            return isDeeplyImmutable(content, visited);
+        }
+        if (Component.isRecordLike(raw)) {
+            return Component.listOf(raw).stream()
+                    .allMatch(component ->
+                            !component.isMutable() && isDeeplyImmutable(component.resolveType(type), visited));
+        }
+        return isAbstractSealedType(raw)
+                && WireNames.leafSubtypes(raw).stream()
+                        .allMatch(leaf -> isDeeplyImmutable(
+                                WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
+    }
+
+    /** Returns whether a type is sealed and has no direct instances. */
+    private static boolean isAbstractSealedType(Class<?> type) {
+        return WireNames.isSealedHierarchy(type)
+                && (type.isInterface() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED);
+    }
+
+    /** Returns the type that an {@code Optional} or a Kotlin value class is encoded as; null for any other type. */
+    static @Nullable JavaType wrappedType(JavaType type) {
+        return KotlinValueClass.isValueClass(type.getRawClass())
+                ? KotlinValueClass.of(type.getRawClass()).wrappedType(type)
+                : OptionalModule.valueTypeOf(type);
+    }
+
+    /**
+     * Returns a hint to append to an error message about a Kotlin class that is not record-like; empty for a Java
+     * class.
+     */
+    static String kotlinHint(Class<?> type) {
+        return KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.JAVA
+                ? ""
+                : "; in Kotlin, declare " + type.getSimpleName() + " as a data class or an object";
+    }
+
+    /**
+     * Returns one line for each record, enum and sealed type described so far, sorted, in the form that the protocol
+     * hash uses.
+     */
+    List<String> hashedLines() {
+        return mergeWithTypeLines(enumLinesByToString);
+    }
+
+    /**
+     * Returns the same lines as {@link #hashedLines}, but with enum constants listed by name, for comparison with other
+     * releases.
+     */
+    List<String> comparableLines() {
+        return mergeWithTypeLines(enumLinesByName);
+    }
+
+    private List<String> mergeWithTypeLines(Set<String> enumLines) {
+        TreeSet<String> all = new TreeSet<>(typeLines);
+        all.addAll(enumLines);
+        return List.copyOf(all);
+    }
+
+    /** Returns the component and request names that are set explicitly with {@code @Wire}. */
+    Set<String> explicitNames() {
+        return explicitNames;
+    }
+
+    List<DeclaredChange> declaredChanges() {
+        return declaredChanges;
+    }
+
+    /** Records what the annotations of a record declare, under the name that it has in the schema. */
+    void recordDeclaredChange(String recordName, Class<?> record) {
+        Set<String> components = new HashSet<>();
+        Set<String> added = new HashSet<>();
+        for (Component component : Component.listOf(record)) {
+            components.add(WireNames.nameOf(component));
+            if (component.explicitName().equals(component.name())) {
+                added.add(component.name());
+            }
+        }
+        Set<String> dropped = WireNames.droppedComponentsOf(record);
+        if (!Collections.disjoint(dropped, components)) {
+            throw new IllegalArgumentException(WireNames.displayName(record) + " declares " + dropped
+                    + " as dropped, but has a component with such a name, which would read the stored values;"
+                    + " give that component another name");
+        }
+        declaredChanges.add(new DeclaredChange(recordName, components, dropped, added));
+    }
+
+    void recordExplicitRequestName(Class<?> request) {
+        if (WireNames.hasExplicitName(request)) {
+            explicitNames.add(WireNames.nameOf(request));
+        }
+    }
+
+    /**
+     * Validates a type recursively, and returns the text that refers to it in a protocol line.
+     *
+     * @param location where the type occurs, such as {@code Counter.Add}, for error messages
+     */
+    String describe(JavaType type, String location) {
+        Class<?> raw = type.getRawClass();
+        if (raw.isPrimitive() || SCALAR_TYPES.contains(raw)) {
+            return raw.getSimpleName();
+        }
+        if (KotlinClass.isUnit(raw)) {
+            return Void.class.getSimpleName();
+        }
+        if (KotlinValueClass.isValueClass(raw)) {
+            KotlinValueClass.requireSupported(raw, location);
+            if (!valueClassesInProgress.add(raw)) {
+                throw new IllegalArgumentException(location + " cannot be serialized: the value class "
+                        + WireNames.displayName(raw) + " contains itself; make it a data class");
+            }
+            String content = describe(KotlinValueClass.of(raw).wrappedType(type), location);
+            valueClassesInProgress.remove(raw);
+            return content;
+        }
+        JavaType content = OptionalModule.valueTypeOf(type);
+        if (content != null) {
+            return describeOptional(type, content, location);
+        }
+        if (raw.isArray()) {
+            return describe(type.getContentType(), location) + "[]";
+        }
+        if (SEQUENCE_TYPES.contains(raw)) {
+            requireNaturalOrder(raw, type.getContentType(), location);
+            return raw.getSimpleName() + "<" + describe(type.getContentType(), location) + ">";
+        }
+        if (MAP_TYPES.contains(raw)) {
+            requireNaturalOrder(raw, type.getKeyType(), location);
+            return raw.getSimpleName() + "<" + describeMapKey(type.getKeyType(), location) + ", "
+                    + describe(type.getContentType(), location) + ">";
+        }
+        if (raw.isEnum()) {
+            String line = entityTypeName + " enum " + WireNames.nameOf(raw);
+            enumLinesByToString.add(line + Arrays.toString(raw.getEnumConstants()));
+            enumLinesByName.add(line
+                    + Arrays.stream(raw.getEnumConstants())
+                            .map(constant -> ((Enum<?>) constant).name())
+                            .toList());
+            return WireNames.nameOf(raw);
+        }
+        if (Component.isRecordLike(raw)) {
+            return describeRecord(type, location);
+        }
+        if (isAbstractSealedType(raw)) {
+            return describeSealedType(type, location);
+        }
+        throw new IllegalArgumentException(location + " cannot be serialized: it is or contains " + type.toCanonical()
+                + "; use " + SUPPORTED_TYPES_TEXT + kotlinHint(raw));
+    }
+
+    /** An {@code Optional} is encoded as its value or as null, so it is described as its value type. */
+    private String describeOptional(JavaType type, JavaType content, String location) {
+        if (OptionalModule.valueTypeOf(content) != null) {
+            throw new IllegalArgumentException(location + " cannot be serialized: it is or contains "
+                    + type.toCanonical() + ", whose two empty values cannot be distinguished; use one Optional");
+        }
+        return describe(content, location);
+    }
+
+    /** Comparators are not serialized, so the elements of a sorted collection must have a natural order. */
+    private static void requireNaturalOrder(Class<?> collection, JavaType element, String location) {
+        boolean isSorted = collection == SortedSet.class || collection == SortedMap.class;
+        if (isSorted
+                && WireNames.leafSubtypes(element.getRawClass()).stream()
+                        .noneMatch(Comparable.class::isAssignableFrom)) {
+            throw new IllegalArgumentException(location + " cannot be serialized: " + element.toCanonical()
+                    + " has no natural order, which a " + collection.getSimpleName()
+                    + " needs; let it implement Comparable, or use "
+                    + (collection == SortedSet.class ? "Set" : "Map") + ", which keeps the order in which it is sent");
+        }
+    }
+
+    /** Describes the components of a record, such as {@code (by: long)}. */
+    String describeComponents(JavaType type, String location) {
+        Set<String> names = new HashSet<>();
+        for (Component component : Component.listOf(type.getRawClass())) {
+            if (!names.add(WireNames.nameOf(component))) {
+                throw new IllegalArgumentException(location + " has two components with the name "
+                        + WireNames.nameOf(component) + "; correct @Wire");
+            }
+            if (!component.explicitName().isEmpty()) {
+                explicitNames.add(component.explicitName());
+            }
+        }
+        recordDeclaredChange(WireNames.nameOf(type.getRawClass()), type.getRawClass());
+        return Component.listOf(type.getRawClass()).stream()
+                .map(component -> WireNames.nameOf(component) + ": "
+                        + describe(component.resolveType(type), "component " + component.name() + " of " + location)
+                        + component.presence().suffix())
+                .collect(Collectors.joining(", ", "(", ")"));
+    }
+
+    private String describeRecord(JavaType type, String location) {
+        if (seen.add(type)) {
+            typeLines.add(entityTypeName + " record " + WireNames.nameOf(type.getRawClass())
+                    + describeComponents(type, location));
+        }
+        return WireNames.nameOf(type.getRawClass());
+    }
+
+    private String describeSealedType(JavaType type, String location) {
+        String name = WireNames.nameOf(type.getRawClass());
+        if (seen.add(type)) {
+            Map<String, Class<?>> names = new LinkedHashMap<>();
+            for (Class<?> leaf : WireNames.leafSubtypes(type.getRawClass())) {
+                Class<?> other = names.putIfAbsent(WireNames.nameOf(leaf), leaf);
+                if (other != null) {
+                    throw new IllegalArgumentException(
+                            WireNames.displayName(leaf) + " and " + WireNames.displayName(other)
+                                    + " have the same wire name; give one of them a different name with @Wire");
+                }
+                if (KotlinValueClass.isValueClass(leaf)) {
+                    throw new IllegalArgumentException(
+                            location + " cannot be serialized: the value class " + WireNames.displayName(leaf)
+                                    + " is a member of the sealed type " + name + kotlinHint(leaf));
+                }
+                describe(resolveSubtype(type, leaf, location), location);
+            }
+            typeLines.add(
+                    entityTypeName + " family " + name + " = " + String.join(" | ", new TreeSet<>(names.keySet())));
+        }
+        return name;
+    }
+
+    private static JavaType resolveSubtype(JavaType sealedType, Class<?> subtype, String location) {
+        try {
+            return WireCodec.typeFactory().constructSpecializedType(sealedType, subtype);
+        } catch (IllegalArgumentException mismatch) {
+            throw new IllegalArgumentException(
+                    location + " cannot be serialized: the type arguments of " + WireNames.displayName(subtype)
+                            + " do not follow from " + sealedType.toCanonical()
+                            + "; give it all type parameters of the sealed type, and pass them on unchanged",
+                    mismatch);
+        }
+    }
+
+    private String describeMapKey(JavaType type, String location) {
+        boolean isValueClass = KotlinValueClass.isValueClass(type.getRawClass());
+        JavaType content =
+                isValueClass ? KotlinValueClass.of(type.getRawClass()).wrappedType(type) : type;
+        Class<?> raw = MethodType.methodType(content.getRawClass()).wrap().returnType();
+        if (!raw.isEnum() && !MAP_KEY_TYPES.contains(raw)) {
+            throw new IllegalArgumentException(location + " cannot be serialized: the keys of a map must be an enum, "
+                    + joinSimpleNames(MAP_KEY_TYPES) + ", were " + type.toCanonical());
+        }
+        return describe(type, location);
+    }
+
+    private static Set<Class<?>> union(Set<Class<?>> base, Class<?>... others) {
+        Set<Class<?>> all = new HashSet<>(base);
+        all.addAll(List.of(others));
+        return Set.copyOf(all);
+    }
+
+    /** Joins the names in the form {@code Long, String or UUID}. */
+    private static String joinSimpleNames(Set<Class<?>> types) {
+        List<String> names = types.stream().map(Class::getSimpleName).sorted().toList();
+        int last = names.size() - 1;
+        return String.join(", ", names.subList(0, last)) + " or " + names.get(last);
+    }
+}

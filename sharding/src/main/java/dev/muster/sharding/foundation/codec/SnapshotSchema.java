@@ -1,0 +1,108 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a snapshot of an event-sourced entity is still valid for the current code.
+ *
+ * <p>A snapshot caches the result of replaying events, so it is valid only if a replay would give the same result
+ * today. That depends on the schema of the state and on the {@code applyVersion}. New snapshots carry a
+ * {@linkplain #fingerprint fingerprint} of both. Snapshots from older versions of Muster have none, and are treated as
+ * apply version 1.
+ *
+ * <pre>
+ * state version  apply version  fingerprint  components      usability
+ * current        same           same         any             USABLE
+ * current        same           none         exact           USABLE
+ * current        same           none         extra, missing  ONLY_IF_EVENTS_DELETED
+ * current        same           different    exact, extra    ONLY_IF_EVENTS_DELETED
+ * current        same           different    missing         UNUSABLE
+ * current        different      any          any             UNUSABLE
+ * has an upcast  same           any          exact, extra    USABLE_AFTER_UPCAST
+ * has an upcast  same           any          missing         ONLY_IF_EVENTS_DELETED
+ * has an upcast  different      any          any             ONLY_IF_EVENTS_DELETED
+ * unknown        any            any          any             UNUSABLE
+ * </pre>
+ *
+ * <p>Components are compared at every level of the snapshot, so an added component is never assumed to be null, 0 or
+ * false. Its value comes from replaying the events or, if they were deleted, from {@code upcastState}. The exception is
+ * a snapshot without a fingerprint, because older versions of Muster did assume the empty value.
+ */
+public final class SnapshotSchema {
+    private final VersionedCodec states;
+    private final String currentStateName;
+    private final String applyVersionPrefix;
+    private final String fingerprint;
+
+    /** Whether recovery may use a snapshot. */
+    public enum Usability {
+        USABLE,
+        USABLE_AFTER_UPCAST,
+        ONLY_IF_EVENTS_DELETED,
+        UNUSABLE
+    }
+
+    SnapshotSchema(String entityTypeName, VersionedCodec states, JavaType stateType, int applyVersion) {
+        this.states = states;
+        this.currentStateName =
+                VersionedCodec.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
+        this.applyVersionPrefix = applyVersion + "-";
+        this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
+    }
+
+    /** Returns a short string that identifies the apply version and the schema of the state. */
+    public String fingerprint() {
+        return fingerprint;
+    }
+
+    /**
+     * Decides whether recovery may use a snapshot.
+     *
+     * @param storedFingerprint the fingerprint that was stored with the snapshot; null if it has none
+     */
+    public Usability usabilityOf(EncodedValue snapshot, @Nullable String storedFingerprint) {
+        JavaType type = states.typeOf(snapshot.name());
+        if (type == null) {
+            return Usability.UNUSABLE;
+        }
+        boolean isCurrentVersion = snapshot.name().equals(currentStateName);
+        if (isCurrentVersion && fingerprint.equals(storedFingerprint)) {
+            return Usability.USABLE;
+        }
+        boolean hasSameApplyVersion =
+                (storedFingerprint == null ? "1-" : storedFingerprint).startsWith(applyVersionPrefix);
+        ComponentMatch match = ComponentMatch.compare(type, snapshot.cbor());
+        if (!isCurrentVersion) {
+            return hasSameApplyVersion && match != ComponentMatch.MISSING
+                    ? Usability.USABLE_AFTER_UPCAST
+                    : Usability.ONLY_IF_EVENTS_DELETED;
+        }
+        if (!hasSameApplyVersion || (storedFingerprint != null && match == ComponentMatch.MISSING)) {
+            return Usability.UNUSABLE;
+        }
+        return storedFingerprint == null && match == ComponentMatch.EXACT
+                ? Usability.USABLE
+                : Usability.ONLY_IF_EVENTS_DELETED;
+    }
+
+    /**
+     * Returns whether a snapshot that another release wrote with the same apply version could be used if its events
+     * were deleted.
+     */
+    boolean isUsableWithoutEvents(EncodedValue snapshot) {
+        return usabilityOf(snapshot, applyVersionPrefix + "another") != Usability.UNUSABLE;
+    }
+
+    private static String hashSchema(String entityTypeName, JavaType stateType) {
+        SchemaDescriber describer = new SchemaDescriber(entityTypeName);
+        String description = describer.describe(stateType, "the state of " + entityTypeName);
+        CRC32 checksum = new CRC32();
+        checksum.update(
+                (description + "\n" + String.join("\n", describer.comparableLines())).getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().toHexDigits((int) checksum.getValue());
+    }
+}

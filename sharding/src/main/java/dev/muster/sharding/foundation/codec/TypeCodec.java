@@ -1,0 +1,236 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.exc.InputCoercionException;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.foundation.schema.ValueShape;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes the values of one type in the format of {@link WireCodec}. Instances should be reused, because
+ * Jackson introspects the type on first use and the result is cached. Thread safe; threads that race on first use
+ * repeat that work.
+ *
+ * <p>A value that exceeds a limit of the parser is rejected before it is sent or stored. {@link #encodeForStorage} also
+ * rejects one that would not be read back whole.
+ */
+public final class TypeCodec {
+    /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
+    private static final int MAX_UNVERIFIED_BYTES = 256;
+
+    private final JavaType type;
+    private final String description;
+    private volatile @Nullable ObjectWriter writer;
+    private volatile @Nullable ObjectReader reader;
+    private volatile @Nullable ObjectReader strictReader;
+    private volatile @Nullable ReadBackCheck readBackCheck;
+
+    /** Creates a codec; {@code description} identifies its values in error messages. */
+    TypeCodec(JavaType type, String description) {
+        this.type = type;
+        this.description = description;
+    }
+
+    /** Creates a codec for a type that {@link WireCodec#versionedTypeName} accepts. */
+    public static TypeCodec of(Class<?> type) {
+        return new TypeCodec(WireCodec.typeFactory().constructType(type), type.getSimpleName());
+    }
+
+    /** Creates a codec for a request to entities of a class. */
+    public static TypeCodec ofRequest(Class<?> entityClass, Class<?> request) {
+        return new TypeCodec(RequestTypes.resolveRequestType(request, entityClass), WireNames.displayName(request));
+    }
+
+    /** Creates a codec for the replies to a request to entities of a class. */
+    public static TypeCodec ofReply(Class<?> entityClass, Class<?> request) {
+        return new TypeCodec(
+                RequestTypes.resolveReplyType(RequestTypes.resolveRequestType(request, entityClass)),
+                "the reply to " + WireNames.displayName(request));
+    }
+
+    /** Creates a codec for the plan of a workflow class. */
+    public static TypeCodec ofPlan(Class<?> workflowClass) {
+        return new TypeCodec(
+                WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1],
+                "the plan of " + WireNames.displayName(workflowClass));
+    }
+
+    /**
+     * Builds the shape of the values.
+     *
+     * @throws IllegalArgumentException if the type cannot be serialized
+     */
+    public ValueShape buildShape() {
+        return ShapeBuilder.shapeOf(type, description);
+    }
+
+    JavaType type() {
+        return type;
+    }
+
+    /**
+     * Encodes a value.
+     *
+     * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
+     */
+    public Cbor encode(@Nullable Object value) {
+        return encode(value, MAX_UNVERIFIED_BYTES);
+    }
+
+    /**
+     * Encodes a value that is going to be stored.
+     *
+     * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
+     */
+    Cbor encodeForStorage(@Nullable Object value) {
+        Cbor encoded = encode(value, Integer.MAX_VALUE); // The check below covers the limits of the parser.
+        try {
+            if (!readBackCheck().isCertainlyReadable(value)) {
+                requireWithinReadLimits(encoded.bytes());
+                decode(encoded);
+            }
+            return encoded;
+        } catch (IOException overLimit) {
+            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(overLimit), overLimit);
+        } catch (ReadBackCheck.DataLossException loss) {
+            throw new UnserializableMessage(description + " would not be read back whole: " + loss.getMessage(), loss);
+        } catch (RuntimeException unreadable) {
+            throw new UnserializableMessage(
+                    description + " cannot be decoded once it is stored: " + DecodeFailures.describe(unreadable),
+                    unreadable);
+        }
+    }
+
+    private Cbor encode(@Nullable Object value, int maxUnverifiedBytes) {
+        try {
+            byte[] bytes = writer().writeValueAsBytes(value);
+            if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
+                throw new UnserializableMessage(description + " cannot be encoded: it has " + bytes.length
+                        + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
+                        + " that can be sent (muster.largest-message) or stored");
+            }
+            if (bytes.length > maxUnverifiedBytes) {
+                requireWithinReadLimits(bytes);
+            }
+            return new Cbor(bytes);
+        } catch (IOException failure) {
+            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(failure), failure);
+        }
+    }
+
+    /**
+     * Decodes a value, and ignores components that this release does not have. Returns null if the bytes encode null.
+     *
+     * @throws UnserializableMessage if the bytes are not a value of this type
+     */
+    public @Nullable Object decode(Cbor encoded) {
+        return decode(reader(), encoded);
+    }
+
+    /** Returns whether the bytes can be decoded to a value other than null, in which every set keeps its elements. */
+    boolean isDecodable(Cbor encoded) {
+        try {
+            return decode(MergeDetector.readerFor(type), encoded) != null;
+        } catch (UnserializableMessage unreadable) {
+            return false;
+        }
+    }
+
+    /**
+     * Decodes a value without dropping any data, which is required for requests.
+     *
+     * @throws ReleaseMismatchException if the value is well formed but contains something that this release does not
+     *     have
+     */
+    @Nullable
+    Object decodeStrict(Cbor encoded) {
+        try {
+            return decode(strictReader(), encoded);
+        } catch (UnserializableMessage unreadable) {
+            if (isSchemaMismatch(unreadable.getCause())) {
+                throw new ReleaseMismatchException(String.valueOf(unreadable.getMessage()), unreadable);
+            }
+            throw unreadable;
+        }
+    }
+
+    private @Nullable Object decode(ObjectReader objectReader, Cbor encoded) {
+        try {
+            return objectReader.readValue(encoded.bytes());
+        } catch (IOException failure) {
+            throw new UnserializableMessage(description + " cannot be decoded: " + messageOf(failure), failure);
+        }
+    }
+
+    /**
+     * Returns whether the bytes were well formed but did not match the type: an unknown enum constant, sealed subtype
+     * or component, or a number that is too large.
+     */
+    private static boolean isSchemaMismatch(@Nullable Throwable failure) {
+        return failure instanceof MismatchedInputException
+                || failure instanceof InputCoercionException
+                || (failure instanceof JsonMappingException && failure.getCause() instanceof InputCoercionException);
+    }
+
+    private static @Nullable String messageOf(IOException failure) {
+        return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
+    }
+
+    /** Reads every token as {@link #decode} would, because Jackson's writer limits only the nesting depth. */
+    private static void requireWithinReadLimits(byte[] bytes) throws IOException {
+        try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
+            for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
+                if (token == JsonToken.VALUE_STRING) {
+                    in.getText();
+                } else if (token.isNumeric()) {
+                    in.getNumberValue();
+                }
+            }
+        }
+    }
+
+    private ReadBackCheck readBackCheck() {
+        ReadBackCheck cached = readBackCheck;
+        if (cached == null) {
+            cached = new ReadBackCheck(type);
+            readBackCheck = cached;
+        }
+        return cached;
+    }
+
+    private ObjectWriter writer() {
+        ObjectWriter cached = writer;
+        if (cached == null) {
+            cached = WireCodec.MAPPER.writerFor(type);
+            writer = cached;
+        }
+        return cached;
+    }
+
+    private ObjectReader reader() {
+        ObjectReader cached = reader;
+        if (cached == null) {
+            cached = WireCodec.MAPPER.readerFor(type);
+            reader = cached;
+        }
+        return cached;
+    }
+
+    private ObjectReader strictReader() {
+        ObjectReader cached = strictReader;
+        if (cached == null) {
+            cached = reader().withHandler(new UnknownComponentHandler());
+            strictReader = cached;
+        }
+        return cached;
+    }
+}

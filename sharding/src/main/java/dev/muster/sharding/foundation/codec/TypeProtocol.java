@@ -1,0 +1,531 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.foundation.codec.RequestTypes.RequestType;
+import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol of one entity type: the allowlist of its requests, replies, events and state, with their codecs.
+ * Immutable.
+ *
+ * <p>The constructor validates all of these types and describes each in a <em>protocol line</em>. Nodes hash, exchange
+ * and store these lines to compare releases, so their format must not change.
+ */
+public final class TypeProtocol {
+    private final String name;
+    private final RequestTypes requests;
+    private final Set<Class<?>> immutableRequests = new HashSet<>();
+    private final Set<Class<?>> requestsWithImmutableReply = new HashSet<>();
+    private final Set<Class<?>> mutableEvents = new HashSet<>();
+    private boolean hasMutableState;
+    private final VersionedCodec events;
+    private final VersionedCodec states;
+    private final TreeSet<String> protocolLines = new TreeSet<>();
+    private final Map<Class<?>, Downcast> downcasts;
+    private final EntitySchema schema;
+    private final Set<String> explicitNames;
+    private final boolean hasExplicitName;
+    private final boolean isDurable;
+    private final boolean isEventSourced;
+    private final @Nullable SnapshotSchema snapshotSchema;
+    private final List<String> steps;
+
+    /**
+     * Validates and describes an entity type.
+     *
+     * @param handledRequests the request classes that the entity has handlers for
+     * @param upcasts the conversions from and to legacy versions
+     * @throws IllegalArgumentException if a request has no handler, two types share a name, a type cannot be
+     *     serialized, or a version that may be stored cannot be read
+     */
+    public TypeProtocol(Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts) {
+        this(entityClass, handledRequests, upcasts, List.of());
+    }
+
+    /** Validates and describes an entity type that may be a workflow with the given step names. */
+    public TypeProtocol(
+            Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts, List<String> steps) {
+        this.steps = List.copyOf(steps);
+        this.name = WireNames.nameOf(entityClass);
+        this.events = new VersionedCodec(name, "event");
+        this.states = new VersionedCodec(name, "state");
+        this.requests = new RequestTypes(
+                entityClass, handledRequests, upcasts.requestUpcasts().keySet());
+        SchemaDescriber describer = new SchemaDescriber(name);
+        handledRequests.forEach(request -> addRequest(request, describer));
+        upcasts.requestUpcasts()
+                .forEach((legacy, upcast) -> protocolLines.add(requests.addLegacy(legacy, upcast, describer)));
+        upcasts.requestDowncasts().forEach(requests::addDowncast);
+        this.isDurable = isDurable(entityClass);
+        this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entityClass);
+        if (Workflow.class.isAssignableFrom(entityClass)) {
+            JavaType plan = WireCodec.typeFactory().constructType(entityClass).findTypeParameters(Workflow.class)[1];
+            addState(WireCodec.typeFactory().constructParametricType(WorkflowState.class, plan), describer);
+        } else if (isDurable) {
+            addState(resolveStateType(DurableEntity.class, entityClass), describer);
+        } else if (isEventSourced) {
+            addEvents(entityClass, upcasts.applyVersion(), describer);
+        }
+        addLegacyVersions(upcasts, describer);
+        this.downcasts = Map.copyOf(upcasts.downcasts());
+        downcasts.forEach((current, downcast) -> {
+            if (!(current == DurableEntity.class ? states : events).canDecode(downcast.legacy())) {
+                throw new IllegalArgumentException(WireNames.displayName(downcast.legacy())
+                        + ", the result of a downcast of " + name + ", cannot be read; declare an upcast from it, too");
+            }
+        });
+        events.requireAllVersionsReadable();
+        states.requireAllVersionsReadable();
+        this.snapshotSchema = isEventSourced
+                ? new SnapshotSchema(
+                        name, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
+                : null;
+        TreeSet<String> comparable = new TreeSet<>(protocolLines);
+        comparable.addAll(describer.comparableLines());
+        this.schema = EntitySchema.ofLocalType(
+                name, comparable, (isEventSourced ? events : states).describeContents(), describer.declaredChanges());
+        this.explicitNames = Set.copyOf(describer.explicitNames());
+        this.hasExplicitName = WireNames.hasExplicitName(entityClass);
+        protocolLines.addAll(describer.hashedLines());
+    }
+
+    /** Returns the wire name of the entity type. */
+    public String name() {
+        return name;
+    }
+
+    /**
+     * Returns the step names of a workflow. They are not part of the protocol lines, because members with different
+     * steps can still communicate.
+     */
+    public List<String> steps() {
+        return steps;
+    }
+
+    /** Returns the protocol lines, one for each type, in sorted order. */
+    public List<String> protocolLines() {
+        return List.copyOf(protocolLines);
+    }
+
+    /** Returns the schema that is compared with other releases. */
+    public EntitySchema schema() {
+        return schema;
+    }
+
+    /** Returns the component and request names that are set explicitly with {@link dev.muster.sharding.Wire}. */
+    public Set<String> explicitNames() {
+        return explicitNames;
+    }
+
+    /**
+     * Returns the names of the events or state that this release stores in a new version that {@code readerSchema}
+     * cannot read, and that have no downcast. Requests that would store them must wait until all members run this
+     * release.
+     */
+    public List<String> findVersionsWithoutDowncast(EntitySchema readerSchema) {
+        Set<String> withDowncast = new HashSet<>();
+        downcasts
+                .keySet()
+                .forEach(type -> withDowncast.add(type == DurableEntity.class ? name : WireNames.nameOf(type)));
+        return schema.findUnreadableNewVersions(readerSchema).stream()
+                .filter(baseName -> !withDowncast.contains(baseName))
+                .toList();
+    }
+
+    /** Returns whether the name of the entity type is set explicitly with {@code @Wire}. */
+    public boolean hasExplicitName() {
+        return hasExplicitName;
+    }
+
+    public boolean isEventSourced() {
+        return isEventSourced;
+    }
+
+    /** Returns whether the entity type stores its whole state, as durable entities and workflows do. */
+    public boolean isDurable() {
+        return isDurable;
+    }
+
+    /** Returns whether the entity type stores events or state. */
+    public boolean isPersistent() {
+        return isEventSourced || isDurable;
+    }
+
+    /**
+     * Verifies that entities of this type can store replies for idempotency keys.
+     *
+     * @throws IllegalStateException if the type is not persistent
+     */
+    public void requireIdempotencySupport() {
+        if (!isPersistent()) {
+            throw new IllegalStateException("once(...) is for entities that store their events or their state; " + name
+                    + " stores nothing, so it would lose its replies after a failure");
+        }
+    }
+
+    /**
+     * Verifies that entities of a class can receive outbox messages, which requires a stored inbox.
+     *
+     * @throws IllegalArgumentException if the class is not persistent
+     */
+    public static void requireInboxSupport(Class<?> entityClass) {
+        requireInboxSupport(
+                WireNames.nameOf(entityClass),
+                isDurable(entityClass) || EventSourcedEntity.class.isAssignableFrom(entityClass));
+    }
+
+    /** Verifies that entities of this type can receive outbox messages. */
+    public void requireInboxSupport() {
+        requireInboxSupport(name, isPersistent());
+    }
+
+    private static void requireInboxSupport(String name, boolean isPersistent) {
+        if (!isPersistent) {
+            throw new IllegalArgumentException(
+                    name
+                            + " stores nothing, so it could not know which messages it has handled; send it requests by tell(...) or ask(...)");
+        }
+    }
+
+    private static boolean isDurable(Class<?> entityClass) {
+        return DurableEntity.class.isAssignableFrom(entityClass) || Workflow.class.isAssignableFrom(entityClass);
+    }
+
+    /** Encodes a request so that equal requests have equal bytes. See {@link CanonicalEncoding}. */
+    public EncodedValue encodeRequestCanonically(Object request) {
+        RequestTypes.RequestType type = requests.getByClass(request.getClass());
+        return new EncodedValue(type.name(), CanonicalEncoding.encode(type.request(), request));
+    }
+
+    public EncodedValue encodeRequest(Object request) {
+        RequestType requestType = requests.getByClass(request.getClass());
+        return new EncodedValue(requestType.name(), requestType.request().encode(request));
+    }
+
+    /** Encodes an outbox message or a reminder, which must be read back whole. */
+    public EncodedValue encodeStoredRequest(Object request) {
+        RequestType requestType = requests.getByClass(request.getClass());
+        return new EncodedValue(requestType.name(), requestType.request().encodeForStorage(request));
+    }
+
+    /**
+     * Decodes a request, and upcasts it if it has a legacy version.
+     *
+     * @throws ReleaseMismatchException if this release does not have the request, or the request has an unknown part
+     *     that is not empty
+     */
+    public Object decodeRequest(EncodedValue encoded) {
+        RequestType requestType = requests.getByWireName(encoded);
+        Object value = requestType.request().decodeStrict(encoded.cbor());
+        if (value == null) {
+            throw new UnserializableMessage("the request [" + encoded.name() + "] of " + name + " is null");
+        }
+        Function<Object, Object> upcast = requestType.upcast();
+        return upcast == null ? value : applyRequestUpcast(encoded.name(), value, upcast);
+    }
+
+    private Object applyRequestUpcast(String legacyName, Object legacy, Function<Object, Object> upcast) {
+        String label = "the upcastRequest(...) for [" + legacyName + "] of " + name;
+        Object current;
+        try {
+            current = upcast.apply(legacy);
+        } catch (Throwable thrown) { // user code, which runs outside the error boundary around handlers
+            throw new UnserializableMessage(label + " threw " + thrown, thrown);
+        }
+        if (current == null) {
+            throw new UnserializableMessage(label + " returned null");
+        }
+        return current;
+    }
+
+    /** Downcasts a request and encodes the result; returns null if it has no downcast. */
+    @Nullable
+    EncodedValue encodeDowncastRequest(Object request) {
+        return requests.encodeDowncast(request);
+    }
+
+    public Class<?> entityClass() {
+        return requests.entityClass();
+    }
+
+    /** Returns a request class and the legacy versions that are upcast to it; empty if the request has no handler. */
+    public List<Class<?>> requestVersions(Class<?> request) {
+        return requests.versionsOf(request);
+    }
+
+    /** Returns the wire names of a request and of the legacy versions that are upcast to it. */
+    List<String> requestWireNames(Class<?> request) {
+        return requests.wireNamesOf(request);
+    }
+
+    /**
+     * Returns whether a reply that was stored for an idempotency key belongs to a request of this class, or to a legacy
+     * version of it.
+     *
+     * @param storedName the wire name that was stored with the reply, which has no version
+     */
+    public boolean isSameRequest(String storedName, Class<?> request) {
+        return storedName.equals(WireNames.nameOf(request))
+                || requestWireNames(request).stream()
+                        .map(EntitySchema::stripVersion)
+                        .anyMatch(storedName::equals);
+    }
+
+    /**
+     * Returns the class of an encoded request, after its upcast if it has one.
+     *
+     * @throws ReleaseMismatchException if this release does not have the request
+     */
+    public Class<?> requestClass(EncodedValue encoded) {
+        return requests.getByWireName(encoded).type();
+    }
+
+    /** Returns whether a request's reply type is {@code Void}. */
+    public boolean hasVoidReply(Class<?> request) {
+        Class<?> reply = requests.getByClass(request).reply().type().getRawClass();
+        return reply == Void.class || KotlinClass.isUnit(reply);
+    }
+
+    public Cbor encodeReply(Class<?> request, @Nullable Object reply) {
+        return encodeReplyWith(request, codec -> codec.encode(reply));
+    }
+
+    /** Encodes a reply that is stored for a repeated request, and must be read back whole. */
+    public Cbor encodeStoredReply(Class<?> request, @Nullable Object reply) {
+        return encodeReplyWith(request, codec -> codec.encodeForStorage(reply));
+    }
+
+    private Cbor encodeReplyWith(Class<?> request, Function<TypeCodec, Cbor> encoder) {
+        try {
+            return encoder.apply(requests.getByClass(request).reply());
+        } catch (UnserializableMessage unserializable) {
+            throw unserializable;
+        } catch (Throwable thrown) { // Accessors are user code, and Jackson does not wrap an Error.
+            throw new UnserializableMessage(
+                    "the reply to " + WireNames.displayName(request) + " cannot be encoded: " + thrown, thrown);
+        }
+    }
+
+    public @Nullable Object decodeReply(Class<?> request, Cbor reply) {
+        return requests.getByClass(request).reply().decode(reply);
+    }
+
+    /**
+     * Returns whether requests of this class are deeply immutable, so that they can be passed to a local entity without
+     * being copied.
+     */
+    public boolean isImmutableRequest(Class<?> request) {
+        return immutableRequests.contains(request);
+    }
+
+    /**
+     * Returns whether replies to this request class are deeply immutable, so that they can be passed to a local caller
+     * without being copied.
+     */
+    public boolean hasImmutableReply(Class<?> request) {
+        return requestsWithImmutableReply.contains(request);
+    }
+
+    /** Returns whether the type of the state allows changes in place, as a collection does. */
+    public boolean hasMutableState() {
+        return hasMutableState;
+    }
+
+    /**
+     * Replaces the events that could share a collection with the state by copies. Changing the state in place would
+     * otherwise change such an event while it is applied, and a replay would give another result.
+     */
+    public List<Object> detachFromState(List<Object> newEvents) {
+        return !hasMutableState || mutableEvents.isEmpty()
+                ? newEvents
+                : newEvents.stream()
+                        .map(event ->
+                                mutableEvents.contains(event.getClass()) ? decodeEvent(encodeEvent(event)) : event)
+                        .toList();
+    }
+
+    public EncodedValue encodeEvent(Object event) {
+        return events.encodeCurrent(WireNames.nameOf(event.getClass()), event);
+    }
+
+    /** Downcasts an event and encodes the result; returns null if it has no downcast. */
+    @Nullable
+    EncodedValue encodeDowncastEvent(Object event) {
+        Downcast downcast = downcasts.get(event.getClass());
+        return downcast == null
+                ? null
+                : events.encodeLegacy(
+                        WireNames.nameOf(downcast.legacy()), downcast.function().apply(event));
+    }
+
+    /** Downcasts the state and encodes the result; returns null if it has no downcast. */
+    @Nullable
+    EncodedValue encodeDowncastState(Object state) {
+        Downcast downcast = downcasts.get(DurableEntity.class);
+        return downcast == null
+                ? null
+                : states.encodeLegacy(name, downcast.function().apply(state));
+    }
+
+    /** Decodes a stored event of any version, and upcasts it to the current one. */
+    public Object decodeEvent(EncodedValue stored) {
+        return events.decodeAndUpcast(stored);
+    }
+
+    /**
+     * Encodes an event under the current or legacy version that its class declares, to simulate stored data in tests.
+     */
+    public EncodedValue encodeEventAsDeclaredVersion(Object event) {
+        return events.encodeAsDeclaredVersion(WireNames.nameOf(event.getClass()), event);
+    }
+
+    /**
+     * Encodes a state under the current or legacy version that its class declares, to simulate stored data in tests.
+     *
+     * @throws UnserializableMessage if it cannot be encoded, or if it lacks a component that only a replay of the
+     *     events could supply
+     */
+    public EncodedValue encodeStateAsDeclaredVersion(Object state) {
+        EncodedValue stored = states.encodeAsDeclaredVersion(name, state);
+        if (snapshotSchema != null && !snapshotSchema.isUsableWithoutEvents(stored)) {
+            throw new UnserializableMessage("the state [" + stored.name() + "] of " + name
+                    + " lacks a component, so it is rebuilt from its events, and the entity cannot "
+                    + "start if they were deleted; give the state the next @Wire(version = ...), and "
+                    + "convert the previous version with upcastState(...)");
+        }
+        return stored;
+    }
+
+    public EncodedValue encodeState(Object value) {
+        return states.encodeCurrent(name, value);
+    }
+
+    /** Encodes a state only to show it, so it need not be read back whole. */
+    public EncodedValue encodeStateForDisplay(Object value) {
+        return states.encodeCurrent(name, value, TypeCodec::encode);
+    }
+
+    /** Extracts the components that another release added to a stored state of the current version. */
+    public PreservedComponents extractPreservedComponents(EncodedValue stored) {
+        JavaType type = states.typeOf(stored.name());
+        return type == null || !states.isCurrentVersion(name, stored.name())
+                ? PreservedComponents.NONE
+                : PreservedComponents.extract(type, stored);
+    }
+
+    /** Decodes a stored state of any version, and upcasts it to the current one. */
+    public Object decodeState(EncodedValue stored) {
+        return states.decodeAndUpcast(stored);
+    }
+
+    /** Returns whether a stored event, or the stored state of a durable entity, can be decoded. No upcast runs. */
+    public boolean isDecodable(EncodedValue stored) {
+        return (isEventSourced ? events : states).isDecodable(stored);
+    }
+
+    /** Returns whether a stored request that this release has can be decoded without merging the elements of a set. */
+    public boolean isDecodableRequest(EncodedValue stored) {
+        return requests.getByWireName(stored).request().isDecodable(stored.cbor());
+    }
+
+    /** Returns the same as {@link #isDecodableRequest} for the stored reply to a request. */
+    public boolean isDecodableReply(EncodedValue request, Cbor reply) {
+        TypeCodec codec = requests.getByWireName(request).reply();
+        return codec.isDecodable(reply) || WireCodec.readTree(reply.bytes()).isNull();
+    }
+
+    /** Returns the snapshot schema. The entity type must be event sourced. */
+    public SnapshotSchema snapshotSchema() {
+        if (snapshotSchema == null) {
+            throw new AssertionError(name + " is not event sourced");
+        }
+        return snapshotSchema;
+    }
+
+    private void addRequest(Class<?> request, SchemaDescriber describer) {
+        protocolLines.add(requests.add(request, describer));
+        if (SchemaDescriber.isDeeplyImmutable(
+                requests.getByClass(request).request().type())) {
+            immutableRequests.add(request);
+        }
+        if (SchemaDescriber.isDeeplyImmutable(
+                requests.getByClass(request).reply().type())) {
+            requestsWithImmutableReply.add(request);
+        }
+    }
+
+    private void addLegacyVersions(UpcastRegistry upcasts, SchemaDescriber describer) {
+        upcasts.forEachUpcast(
+                (legacy, upcast) -> {
+                    JavaType type = WireCodec.typeFactory().constructType(legacy);
+                    events.addLegacy(WireNames.nameOf(legacy), type, upcast);
+                    addLegacyLine("event " + WireNames.nameOf(legacy), type, describer);
+                },
+                (legacy, upcast) -> {
+                    JavaType type = WireCodec.typeFactory().constructType(legacy);
+                    states.addLegacy(name, type, upcast);
+                    addLegacyLine("state", type, describer);
+                    if (Component.isRecordLike(legacy)) {
+                        describer.recordDeclaredChange(
+                                EntitySchema.legacyStateRecordName(withVersion(name, type)), legacy);
+                    }
+                });
+    }
+
+    private void addState(JavaType type, SchemaDescriber describer) {
+        states.addCurrent(name, type);
+        hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
+        protocolLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
+    }
+
+    private static JavaType resolveStateType(Class<?> baseClass, Class<?> entityClass) {
+        return WireCodec.typeFactory().constructType(entityClass).findTypeParameters(baseClass)[1];
+    }
+
+    private void addLegacyLine(String subject, JavaType type, SchemaDescriber describer) {
+        String location = "the earlier form " + WireNames.displayName(type.getRawClass());
+        String description = Component.isRecordLike(type.getRawClass())
+                ? describer.describeComponents(type, location)
+                : " " + describer.describe(type, location);
+        protocolLines.add(withVersion(name + " earlier " + subject, type) + description);
+    }
+
+    private static String withVersion(String baseName, JavaType type) {
+        return VersionedCodec.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+    }
+
+    private void addEvents(Class<?> entityClass, int applyVersion, SchemaDescriber describer) {
+        JavaType[] parameters =
+                WireCodec.typeFactory().constructType(entityClass).findTypeParameters(EventSourcedEntity.class);
+        for (Class<?> event : WireNames.leafSubtypes(parameters[2].getRawClass())) {
+            if (!Component.isRecordLike(event) || event.getTypeParameters().length > 0) {
+                throw new IllegalArgumentException("the event " + WireNames.displayName(event) + " of " + name
+                        + " must be a record without type parameters" + SchemaDescriber.kotlinHint(event));
+            }
+            JavaType type = WireCodec.typeFactory().constructType(event);
+            events.addCurrent(WireNames.nameOf(event), type);
+            protocolLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
+                    + describer.describeComponents(type, WireNames.displayName(event)));
+            if (!SchemaDescriber.isDeeplyImmutable(type)) {
+                mutableEvents.add(event);
+            }
+        }
+        addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);
+        if (applyVersion > 1) { // version 1 has no line, so that existing protocol hashes do not change
+            protocolLines.add(name + " apply " + applyVersion);
+        }
+    }
+}

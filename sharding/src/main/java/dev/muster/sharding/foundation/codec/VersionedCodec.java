@@ -1,0 +1,199 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.UnserializableMessage;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes all versions of one entity type's events, or of its state. Each version has a wire name, which
+ * from version 2 on includes the number, as in {@code Added@2}. Every version can be decoded, and is converted to the
+ * current one by the user's upcast. Legacy versions are written only as the result of a downcast.
+ */
+final class VersionedCodec {
+    private final String entityTypeName;
+    private final String kind;
+    private final Map<String, Version> byName = new HashMap<>();
+    private final Map<String, Integer> currentVersions = new LinkedHashMap<>();
+
+    /**
+     * One version of an event or state. The two codecs differ only in their error messages: the encoder reports the
+     * class, and the decoder reports the stored name.
+     */
+    private record Version(TypeCodec encoder, TypeCodec decoder, Function<Object, Object> upcast) {
+        JavaType type() {
+            return encoder.type();
+        }
+    }
+
+    /**
+     * Creates an empty codec.
+     *
+     * @param kind {@code "event"} or {@code "state"}
+     */
+    VersionedCodec(String entityTypeName, String kind) {
+        this.entityTypeName = entityTypeName;
+        this.kind = kind;
+    }
+
+    static String versionedName(String baseName, int version) {
+        return version == 1 ? baseName : baseName + "@" + version;
+    }
+
+    void addCurrent(String baseName, JavaType type) {
+        String description =
+                isForEvents() ? WireNames.displayName(type.getRawClass()) : "the state of " + entityTypeName;
+        add(baseName, new TypeCodec(type, description), UnaryOperator.identity());
+        currentVersions.put(baseName, WireNames.versionOf(type.getRawClass()));
+    }
+
+    /** Registers a legacy version together with the upcast that converts it. */
+    void addLegacy(String baseName, JavaType type, Function<Object, Object> upcast) {
+        String description =
+                "the earlier " + kind + " " + versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+        add(baseName, new TypeCodec(type, description), upcast);
+    }
+
+    /** Verifies that every version below the current one can be decoded, because it may still be stored. */
+    void requireAllVersionsReadable() {
+        currentVersions.forEach((baseName, current) -> {
+            for (int version = 1; version < current; version++) {
+                if (!byName.containsKey(versionedName(baseName, version))) {
+                    throw new IllegalArgumentException(
+                            entityTypeName + " cannot read version " + version + " of the " + kind + " " + baseName
+                                    + ", which may be stored; add " + (isForEvents() ? "upcast" : "upcastState")
+                                    + "(...) to the constructor, with the record of that version");
+                }
+            }
+        });
+    }
+
+    EncodedValue encodeCurrent(String baseName, Object value) {
+        return encodeCurrent(baseName, value, TypeCodec::encodeForStorage);
+    }
+
+    EncodedValue encodeCurrent(String baseName, Object value, BiFunction<TypeCodec, Object, Cbor> encoding) {
+        String name = versionedName(baseName, currentVersions.getOrDefault(baseName, 1));
+        Version registered = byName.get(name);
+        if (registered == null || !registered.type().getRawClass().isInstance(value)) {
+            throw new UnserializableMessage(
+                    entityTypeName + " has no " + kind + " " + value.getClass().getName());
+        }
+        return new EncodedValue(name, encoding.apply(registered.encoder(), value));
+    }
+
+    /** Returns the protocol lines of the types that the versions contain. */
+    List<String> describeContents() {
+        SchemaDescriber describer = new SchemaDescriber(entityTypeName);
+        byName.forEach((name, version) -> {
+            String unused =
+                    isForEvents() && Component.isRecordLike(version.type().getRawClass())
+                            ? describer.describeComponents(version.type(), name)
+                            : describer.describe(version.type(), name);
+        });
+        return describer.comparableLines();
+    }
+
+    /** Returns whether a stored value can be decoded as its own version. No upcast runs. */
+    boolean isDecodable(EncodedValue stored) {
+        Version registered = byName.get(stored.name());
+        return registered != null && registered.decoder().isDecodable(stored.cbor());
+    }
+
+    boolean canDecode(Class<?> type) {
+        return byName.values().stream().anyMatch(registered -> registered.type().getRawClass() == type);
+    }
+
+    /**
+     * Encodes a value under the name and version that its class declares. Test kits use this to simulate data from an
+     * earlier release.
+     */
+    EncodedValue encodeAsDeclaredVersion(String baseName, Object value) {
+        String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
+        Version registered = byName.get(name);
+        if (registered == null) {
+            throw new UnserializableMessage(entityTypeName + " reads no " + kind + " [" + name + "], only "
+                    + byName.keySet().stream().sorted().toList() + "; give "
+                    + WireNames.displayName(value.getClass())
+                    + " the name and version under which it was stored, with @Wire");
+        }
+        boolean isRegisteredClass = registered.type().getRawClass().isInstance(value);
+        JavaType type =
+                isRegisteredClass ? registered.type() : WireCodec.typeFactory().constructType(value.getClass());
+        return new EncodedValue(name, new TypeCodec(type, "the " + kind + " [" + name + "]").encode(value));
+    }
+
+    /** Encodes the result of a downcast. */
+    EncodedValue encodeLegacy(String baseName, Object value) {
+        String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
+        Version registered = byName.get(name);
+        if (registered == null || !registered.type().getRawClass().isInstance(value)) {
+            throw new UnserializableMessage(entityTypeName + " has no earlier " + kind + " "
+                    + value.getClass().getName());
+        }
+        return new EncodedValue(name, registered.encoder().encodeForStorage(value));
+    }
+
+    /**
+     * Decodes a value of any version and upcasts it to the current one. If the upcast of an event returns null, so does
+     * this method, because applications drop obsolete events that way.
+     *
+     * @throws UnserializableMessage if decoding fails, or if the upcast of a state returns null, which would look like
+     *     a state that was never stored
+     */
+    Object decodeAndUpcast(EncodedValue stored) {
+        Version registered = byName.get(stored.name());
+        if (registered == null) {
+            throw new UnserializableMessage(entityTypeName + " has no " + kind + " [" + stored.name() + "]");
+        }
+        Object value = registered.decoder().decode(stored.cbor());
+        if (value == null) {
+            throw new UnserializableMessage(describe(stored.name()) + " is null");
+        }
+        Object current = registered.upcast().apply(value);
+        if (current == null && !isForEvents()) {
+            throw new UnserializableMessage("the upcastState(...) from "
+                    + WireNames.displayName(registered.type().getRawClass()) + " has returned null for "
+                    + describe(stored.name()));
+        }
+        return current;
+    }
+
+    boolean isCurrentVersion(String baseName, String storedName) {
+        return versionedName(baseName, currentVersions.getOrDefault(baseName, 1))
+                .equals(storedName);
+    }
+
+    /** Returns the type that a stored name is decoded as, or null if the name is unknown. */
+    @Nullable
+    JavaType typeOf(String name) {
+        Version registered = byName.get(name);
+        return registered == null ? null : registered.type();
+    }
+
+    private String describe(String name) {
+        return "the " + kind + " [" + name + "] of " + entityTypeName;
+    }
+
+    private boolean isForEvents() {
+        return kind.equals("event");
+    }
+
+    private void add(String baseName, TypeCodec encoder, Function<Object, Object> upcast) {
+        JavaType type = encoder.type();
+        String name = versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+        Version registered = new Version(encoder, new TypeCodec(type, describe(name)), upcast);
+        Version other = byName.putIfAbsent(name, registered);
+        if (other != null) {
+            throw new IllegalArgumentException(entityTypeName + " has two " + kind + "s with the wire name " + name
+                    + ": " + other.type().getRawClass().getName() + " and "
+                    + type.getRawClass().getName() + "; give one of them a different name or version with @Wire");
+        }
+    }
+}

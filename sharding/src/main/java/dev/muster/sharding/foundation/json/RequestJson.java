@@ -1,0 +1,171 @@
+package dev.muster.sharding.foundation.json;
+
+import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.schema.ValueShape;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version of a request as the HTTP API carries it: its names in the path, and the JSON form of its body and its
+ * reply, as described at {@link JsonCodec}. The body of a workflow's {@code Start} is the plan. Thread safe.
+ */
+public final class RequestJson {
+    private static final String WORKFLOW_PREFIX = "Workflow.";
+    private static final Class<?> WORKFLOW_START = startWorkflow("").getClass();
+    private static final byte[] EMPTY_OBJECT = {'{', '}'};
+
+    private final String typeName;
+    private final String name;
+    private final Class<?> requestClass;
+    private final JsonCodec body;
+    private final JsonCodec reply;
+    private final TypeCodec handledCodec;
+
+    /** Converts a legacy version to the version that has the handler; null if this is that version. */
+    private final @Nullable UnaryOperator<Object> upcast;
+
+    private RequestJson(
+            Class<?> entityClass, Class<?> version, Class<?> handled, @Nullable UnaryOperator<Object> upcast) {
+        String wireName = WireNames.versionedNameOf(version);
+        this.typeName = WireNames.nameOf(entityClass);
+        this.name =
+                version.getEnclosingClass() == Workflow.class ? wireName.substring(WORKFLOW_PREFIX.length()) : wireName;
+        this.requestClass = version;
+        this.body = new JsonCodec(
+                version == WORKFLOW_START ? TypeCodec.ofPlan(entityClass) : TypeCodec.ofRequest(entityClass, version));
+        this.reply = new JsonCodec(TypeCodec.ofReply(entityClass, handled));
+        this.handledCodec = TypeCodec.ofRequest(entityClass, handled);
+        this.upcast = upcast;
+    }
+
+    /**
+     * Describes a request without creating an entity. This uses reflection, so keep the result.
+     *
+     * @throws IllegalArgumentException if the request or its reply cannot be serialized
+     */
+    public static RequestJson of(Class<?> entityClass, Class<?> request) {
+        return new RequestJson(entityClass, request, request, null);
+    }
+
+    /** Describes a request and each legacy version that is upcast to it; empty if the request has no handler. */
+    public static List<RequestJson> ofAllVersions(TypeProtocol protocol, Class<?> entityClass, Class<?> request) {
+        return protocol.requestVersions(request).stream()
+                .map(version -> new RequestJson(
+                        entityClass, version, request, version == request ? null : upcastOf(protocol, version)))
+                .toList();
+    }
+
+    private static UnaryOperator<Object> upcastOf(TypeProtocol protocol, Class<?> legacy) {
+        TypeCodec codec = TypeCodec.of(legacy);
+        return value ->
+                protocol.decodeRequest(new EncodedValue(WireNames.versionedNameOf(legacy), codec.encode(value)));
+    }
+
+    /** Returns the class of the requests that {@link Workflow#start} creates. */
+    public static Class<?> workflowStartClass() {
+        return WORKFLOW_START;
+    }
+
+    /** Returns the entity type's segment of the path. */
+    public String typeName() {
+        return typeName;
+    }
+
+    /** Returns the request's segment of the path, such as {@code Add}, {@code Add@2} or {@code Start}. */
+    public String name() {
+        return name;
+    }
+
+    /** Returns whether this is a legacy version, which is upcast when it is read. */
+    public boolean isLegacy() {
+        return upcast != null;
+    }
+
+    public ValueShape bodyShape() {
+        return body.shape();
+    }
+
+    public ValueShape replyShape() {
+        return reply.shape();
+    }
+
+    /**
+     * Validates and decodes a body, which is the same as <code>{}</code> if it is empty.
+     *
+     * @throws InvalidJsonException if the body is invalid, or a constructor or an upcast refuses it
+     */
+    public Request<?, ?> readRequest(byte[] json) {
+        Object value = body.readStrictly(json.length == 0 ? EMPTY_OBJECT : json);
+        if (requestClass == WORKFLOW_START) {
+            return startWorkflow(value);
+        }
+        try {
+            return (Request<?, ?>) (upcast == null ? value : upcast.apply(value));
+        } catch (UnserializableMessage refused) {
+            throw JsonCodec.invalidValue(refused);
+        }
+    }
+
+    /**
+     * Encodes the body of a request. Empty optional components are omitted, so that a release without them accepts it.
+     *
+     * @throws UnserializableMessage if the request cannot be encoded
+     */
+    public byte[] writeRequest(Request<?, ?> request) {
+        return body.write(bodyOf(request), true);
+    }
+
+    /**
+     * Returns whether a request that {@link #readRequest} has returned can be sent between nodes in this many bytes.
+     */
+    public boolean fitsIn(Request<?, ?> request, int maxBytes) {
+        try {
+            return handledCodec.encode(request).size() <= maxBytes;
+        } catch (UnserializableMessage beyondEveryLimit) {
+            return false;
+        }
+    }
+
+    /** Encodes a body that {@link #readRequest} has accepted, without upcasting it. This must be a legacy version. */
+    public EncodedValue encodeLegacy(byte[] json) {
+        Object value = body.readStrictly(json.length == 0 ? EMPTY_OBJECT : json);
+        return new EncodedValue(name, TypeCodec.of(requestClass).encode(value));
+    }
+
+    /** Returns the plan if the request starts a workflow, and otherwise the request itself. */
+    public static Object bodyOf(Request<?, ?> request) {
+        if (request.getClass() != WORKFLOW_START) {
+            return request;
+        }
+        try {
+            Method plan = WORKFLOW_START.getDeclaredMethod("plan");
+            plan.setAccessible(true);
+            return plan.invoke(request);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("failed to read the plan of a start request", e);
+        }
+    }
+
+    /** Encodes a reply as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
+    public byte[] writeReply(@Nullable Object value) {
+        return reply.write(value, false);
+    }
+
+    /** Decodes a reply, which may come from another release. Throws {@link InvalidJsonException} if it is invalid. */
+    public @Nullable Object readReply(byte[] json) {
+        return reply.readLeniently(json);
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"}) // The plan was decoded as the plan type of the workflow.
+    private static Request<?, ?> startWorkflow(Object plan) {
+        return Workflow.<Workflow, Object>start(plan);
+    }
+}

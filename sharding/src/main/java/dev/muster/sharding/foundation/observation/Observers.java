@@ -1,0 +1,134 @@
+package dev.muster.sharding.foundation.observation;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.Extension;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * A Pekko extension that holds the metric recorders and the tracer that observe a node's entities. They can be added
+ * and removed at any time, and nothing is measured while there are none. Thread safe.
+ */
+public final class Observers implements Extension {
+    private static final Logger LOG = OneLineLogger.of(Observers.class);
+    private static final PerSystemExtensionId<Observers> ID = new PerSystemExtensionId<>(system -> {
+        EntityMdc.hookIntoLogback();
+        return new Observers();
+    });
+
+    private final Map<String, EntityTypeObserver> observersByType = new ConcurrentHashMap<>();
+    private final List<StepRecorder> recorders = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasLoggedFailure = new AtomicBoolean();
+    private volatile boolean isTiming;
+    private volatile @Nullable Tracer tracer;
+    private long lastTickNanos = System.nanoTime();
+
+    Observers() {}
+
+    public static Observers of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Returns the observer to which the entities of a type report their steps. */
+    public EntityTypeObserver forEntityType(String entityType) {
+        return observersByType.computeIfAbsent(entityType, name -> new EntityTypeObserver(this, name));
+    }
+
+    /** Adds a recorder, which receives the timings of steps from now on. */
+    public synchronized void addRecorder(StepRecorder recorder) {
+        recorders.add(recorder);
+        isTiming = true;
+    }
+
+    public synchronized void removeRecorder(StepRecorder recorder) {
+        recorders.remove(recorder);
+        isTiming = !recorders.isEmpty();
+    }
+
+    /**
+     * Sets the tracer that creates spans from now on.
+     *
+     * @throws IllegalStateException if the node already has a tracer
+     */
+    public synchronized void addTracer(Tracer newTracer) {
+        if (tracer != null) {
+            throw new IllegalStateException("tracing is already enabled on this node");
+        }
+        tracer = newTracer;
+    }
+
+    public synchronized void removeTracer(Tracer oldTracer) {
+        if (oldTracer.equals(tracer)) {
+            tracer = null;
+        }
+    }
+
+    /**
+     * Returns the parent for the spans of a request from outside the cluster, or null if it is not traced. Call this on
+     * the thread that received the request. Malformed headers are ignored. See {@link Tracer#captureParent}.
+     */
+    public Tracer.@Nullable Parent captureParent(@Nullable String traceparent, @Nullable String tracestate) {
+        Tracer currentTracer = tracer;
+        if (currentTracer == null) {
+            return null;
+        }
+        try {
+            return currentTracer.captureParent(TraceContext.fromCallerHeaders(traceparent, tracestate));
+        } catch (RuntimeException e) {
+            onObserverFailure(e);
+            return null;
+        }
+    }
+
+    /** Adapts the sampling rates of all entity types to the recent load. Called periodically. */
+    public synchronized void tick(long nowNanos) {
+        long elapsedNanos = nowNanos - lastTickNanos;
+        lastTickNanos = nowNanos;
+        observersByType.values().forEach(type -> type.adaptSamplingRates(elapsedNanos));
+    }
+
+    boolean isTiming() {
+        return isTiming;
+    }
+
+    /**
+     * Returns whether the current thread is in a sampled trace. Every request calls this. It is a separate method
+     * because the JIT does not inline {@link #tracer} until a tracer class has been loaded.
+     */
+    boolean isInTrace() {
+        Tracer currentTracer = tracer;
+        return currentTracer != null && currentTracer.isInTrace();
+    }
+
+    @Nullable
+    Tracer tracer() {
+        return tracer;
+    }
+
+    void record(EntityStep step, EntityStep.Result result, long durationNanos, int bytes, int sampleWeight) {
+        for (StepRecorder recorder : recorders) {
+            try {
+                recorder.record(step, result, durationNanos, bytes, sampleWeight);
+            } catch (RuntimeException e) {
+                onObserverFailure(e);
+            }
+        }
+    }
+
+    /**
+     * Logs the first exception from a recorder or tracer and ignores later ones, so that an observer never fails a
+     * request.
+     */
+    void onObserverFailure(RuntimeException e) {
+        if (hasLoggedFailure.compareAndSet(false, true)) {
+            LOG.warn("Failed to record a metric or a trace span; further failures will not be logged", e);
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.PendingAsk.Options;
+import dev.muster.sharding.foundation.threads.EntityExecutor;
+import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.actor.Scheduler;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Tracks the pending asks of one node and times them out. An ask has no actor, and no timer of its own unless it is
+ * being retried.
+ *
+ * <p>Most asks complete quickly, so a new ask is only pushed onto a lock-free list. A periodic sweep takes that list,
+ * keeps the asks that are still pending, and expires those past their deadline. Only an ask that is sent to another
+ * node gets a correlation id and an entry in a map. Thread safe.
+ */
+public final class AskRegistry implements Extension {
+    /** The maximum number of asks that may stay pending across a sweep. Further asks fail as overloaded. */
+    static final int MAX_PENDING_ASKS = 1_000_000;
+
+    /** When this many asks have accumulated since the last sweep, the calling thread runs a sweep itself. */
+    private static final int MAX_UNSWEPT_ASKS = 100_000;
+
+    private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::start);
+    private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
+
+    /** The longest time that a completed ask, and thus its reply, stays referenced. */
+    private static final Duration FULL_SCAN_PERIOD = Duration.ofSeconds(1);
+
+    private final RecentAsks recent = new RecentAsks();
+
+    /** The asks that were still pending at a sweep. This field and the next three are guarded by this object's lock. */
+    private List<PendingAsk<?>> longRunning = new ArrayList<>();
+
+    /** No long-running ask has an earlier deadline. */
+    private long earliestDeadlineNanos = Long.MAX_VALUE;
+
+    private long lastScanNanos;
+
+    private int sizeAfterLastScan;
+
+    private volatile boolean isFull;
+    private volatile boolean isTerminated;
+
+    private final Map<Long, PendingAsk<?>> remoteAsks = new ConcurrentHashMap<>();
+
+    /** What to run for each scheduled task if the node stops, because Pekko's scheduler then drops its tasks. */
+    private final Map<Object, Runnable> abortActions = new ConcurrentHashMap<>();
+
+    private final AtomicLong lastCorrelationId = new AtomicLong();
+
+    private final long originNanos;
+    private final Platform platform;
+    private final Scheduler scheduler;
+    private final ExecutionContextExecutor executor;
+    private final EntityExecutor threads;
+    private final ProtocolRegistry protocols;
+    private final ShardingStats counters;
+
+    /**
+     * Creates a registry that expires asks only when its owner calls {@link #sweep}.
+     *
+     * @param executor runs retries and expires asks
+     */
+    public AskRegistry(
+            ActorSystem system, ExecutionContextExecutor executor, EntityExecutor threads, ProtocolRegistry protocols) {
+        this.platform = Platform.of(system);
+        this.originNanos = platform.nanoTime();
+        this.executor = executor;
+        this.threads = threads;
+        this.protocols = protocols;
+        this.counters = ShardingStats.of(system);
+        this.scheduler = system.scheduler();
+    }
+
+    private static AskRegistry start(ExtendedActorSystem system) {
+        ExecutionContextExecutor executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
+        AskRegistry asks = new AskRegistry(system, executor, EntityThreads.of(system), ProtocolRegistry.of(system));
+        system.scheduler().scheduleWithFixedDelay(SWEEP_PERIOD, SWEEP_PERIOD, asks::sweep, executor);
+        system.registerOnTermination(asks::expireAll);
+        return asks;
+    }
+
+    public static AskRegistry of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Creates a pending ask. The returned ask has already failed if too many are pending or the node has stopped. */
+    public <R> PendingAsk<R> newAsk(AskTarget target, String entityId, Class<?> requestClass, Duration timeout) {
+        return newAsk(target, entityId, requestClass, timeout, null);
+    }
+
+    /** Creates a pending ask that reports its outcome to {@code activity}, if that is not null. */
+    public <R> PendingAsk<R> newAsk(
+            AskTarget target,
+            String entityId,
+            Class<?> requestClass,
+            Duration timeout,
+            @Nullable ObservedActivity activity) {
+        PendingAsk<R> ask =
+                new PendingAsk<>(this, target, entityId, requestClass, new Options(elapsedNanos(), timeout, activity));
+        if (isFull) {
+            counters.overloads.increment();
+            ask.fail(
+                    ReplyStatus.OVERLOADED, "This node has reached its limit of " + MAX_PENDING_ASKS + " pending asks");
+            return ask;
+        }
+        if (recent.add(ask) >= MAX_UNSWEPT_ASKS) {
+            sweep();
+        }
+        if (isTerminated) {
+            ask.fail(ReplyStatus.NOT_OWNER, "This node has stopped; nothing was done");
+        }
+        return ask;
+    }
+
+    /** Registers an ask that is sent to another node, and returns its correlation id. */
+    long registerRemoteAsk(PendingAsk<?> ask) {
+        long correlationId = lastCorrelationId.incrementAndGet();
+        remoteAsks.put(correlationId, ask);
+        return correlationId;
+    }
+
+    void unregisterRemoteAsk(long correlationId) {
+        remoteAsks.remove(correlationId);
+    }
+
+    void scheduleResend(PendingAsk<?> ask, long delayNanos) {
+        schedule(delayNanos, ask::resend, ask::expire);
+    }
+
+    /**
+     * Runs {@code action} after a delay. If the node stops first, or has already stopped, runs {@code onTerminated}
+     * instead.
+     */
+    public void schedule(long delayNanos, Runnable action, Runnable onTerminated) {
+        Object task = new Object();
+        abortActions.put(task, onTerminated);
+        try {
+            scheduler.scheduleOnce(
+                    Duration.ofNanos(delayNanos),
+                    () -> {
+                        if (abortActions.remove(task) != null) {
+                            action.run();
+                        }
+                    },
+                    executor);
+            if (isTerminated) {
+                abort(task);
+            }
+        } catch (IllegalStateException terminated) {
+            abort(task);
+        }
+    }
+
+    private void abort(Object task) {
+        Runnable onTerminated = abortActions.remove(task);
+        if (onTerminated != null) {
+            onTerminated.run();
+        }
+    }
+
+    /** Completes the ask that a reply from another node refers to, or counts the reply as late. */
+    public void onRemoteReply(long correlationId, EncodedReply answer) {
+        PendingAsk<?> ask = remoteAsks.remove(correlationId);
+        if (ask == null) {
+            counters.lateReplies.increment();
+        } else {
+            ask.replyEncoded(answer);
+        }
+    }
+
+    /** Fails the asks that were sent to a removed node, because no reply can arrive. */
+    public void onNodeRemoved(NodeId node) {
+        for (PendingAsk<?> ask : remoteAsks.values()) {
+            if (node.equals(ask.sentTo())) {
+                executor.execute(() -> {
+                    if (node.equals(ask.sentTo())) { // Otherwise it was just rejected and is being retried.
+                        expire(ask, counters.lostAsks);
+                    }
+                });
+            }
+        }
+    }
+
+    void onDeadlineReached(PendingAsk<?> ask) {
+        expire(ask, counters.expiredAsks);
+    }
+
+    /** Returns a future that completes when all currently pending asks have succeeded or failed. */
+    public synchronized CompletableFuture<?> whenCurrentAsksComplete() {
+        sweep();
+        return CompletableFuture.allOf(
+                longRunning.stream().filter(ask -> !ask.isPoll()).toArray(CompletableFuture[]::new));
+    }
+
+    public int remoteAskCount() {
+        return remoteAsks.size();
+    }
+
+    public Platform platform() {
+        return platform;
+    }
+
+    public EntityExecutor threads() {
+        return threads;
+    }
+
+    ProtocolRegistry protocols() {
+        return protocols;
+    }
+
+    /** Returns the time since this registry was created, which is the time base of all deadlines. */
+    long elapsedNanos() {
+        return platform.nanoTime() - originNanos;
+    }
+
+    public synchronized void sweep() {
+        long nowNanos = elapsedNanos();
+        for (PendingAsk<?> next = recent.takeAll(); next != null; next = next.unlinkPrevious()) {
+            if (!releaseIfDoneOrExpired(next, nowNanos)) {
+                longRunning.add(next);
+            }
+        }
+        if (isFullScanDue(nowNanos)) {
+            earliestDeadlineNanos = Long.MAX_VALUE;
+            longRunning.removeIf(ask -> releaseIfDoneOrExpired(ask, nowNanos));
+            lastScanNanos = nowNanos;
+            sizeAfterLastScan = longRunning.size();
+        }
+        isFull = longRunning.size() > MAX_PENDING_ASKS;
+    }
+
+    /**
+     * Scanning whenever the list has doubled has a low amortized cost per ask, and releases completed asks before the
+     * garbage collector has to copy them.
+     */
+    private boolean isFullScanDue(long nowNanos) {
+        return earliestDeadlineNanos <= nowNanos
+                || nowNanos - lastScanNanos >= FULL_SCAN_PERIOD.toNanos()
+                || longRunning.size() > Math.min(2 * sizeAfterLastScan, MAX_PENDING_ASKS);
+    }
+
+    private boolean releaseIfDoneOrExpired(PendingAsk<?> ask, long nowNanos) {
+        if (ask.isFinished()) {
+            ask.release();
+            return true;
+        }
+        if (ask.deadlineNanos() <= nowNanos) {
+            executor.execute(() -> onDeadlineReached(ask));
+            return true;
+        }
+        earliestDeadlineNanos = Math.min(earliestDeadlineNanos, ask.deadlineNanos());
+        return false;
+    }
+
+    /**
+     * Fails all pending asks at shutdown. They are completed outside the lock, because their callbacks may ask again.
+     */
+    private void expireAll() {
+        isTerminated = true;
+        List<PendingAsk<?>> remaining;
+        synchronized (this) {
+            sweep();
+            remaining = longRunning;
+            longRunning = new ArrayList<>();
+        }
+        remaining.forEach(PendingAsk::expire);
+        abortActions.keySet().forEach(this::abort);
+    }
+
+    private static void expire(PendingAsk<?> ask, LongAdder counter) {
+        if (ask.expire()) {
+            counter.increment();
+        }
+    }
+}

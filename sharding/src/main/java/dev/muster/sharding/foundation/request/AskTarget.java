@@ -1,0 +1,18 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+
+/**
+ * The entity type that a pending ask is addressed to. It supplies the protocol for decoding the reply, resends the
+ * request, and explains timeouts. Thread safe.
+ */
+public interface AskTarget {
+    TypeProtocol protocol();
+
+    /** Resends a request along the current route to its entity. */
+    void resend(RequestDelivery delivery);
+
+    /** Builds the exception for an ask that timed out, or whose target node was removed. */
+    EntityException timeoutException(PendingAsk<?> ask);
+}

@@ -1,0 +1,54 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The serializable outcome of a request: the encoded value on success, and otherwise a failure status with a message.
+ */
+public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
+    private static final int MAX_TEXT_LENGTH = 2000;
+
+    public EncodedReply {
+        text = Unicode.truncate(text, MAX_TEXT_LENGTH);
+    }
+
+    public static EncodedReply success(Cbor value) {
+        return new EncodedReply(ReplyStatus.SUCCESS, "", value);
+    }
+
+    public static EncodedReply failure(ReplyStatus status, String text) {
+        return new EncodedReply(status, text, Cbor.EMPTY);
+    }
+
+    /**
+     * Encodes the reply to a request. Returns a failure if the value cannot be encoded, or exceeds the message size
+     * limit of this node or the receiver.
+     */
+    public static EncodedReply encode(
+            ProtocolRegistry protocols,
+            TypeProtocol protocol,
+            Class<?> request,
+            @Nullable Object value,
+            Supplier<MessageLimit> receiverLimit) {
+        try {
+            Cbor encoded = protocol.encodeReply(request, value);
+            if (!protocols.fitsEveryNodeLimit(encoded)) {
+                String description = "the reply to " + WireNames.displayName(request);
+                protocols.messageLimit().requireFits(description, encoded);
+                receiverLimit.get().requireFits(description, encoded);
+            }
+            return success(encoded);
+        } catch (UnserializableMessage unserializable) {
+            return failure(ReplyStatus.UNSERIALIZABLE, String.valueOf(unserializable.getMessage()));
+        }
+    }
+}

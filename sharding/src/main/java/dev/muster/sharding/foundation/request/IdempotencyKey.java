@@ -1,0 +1,59 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The caller's key for a request that must be executed at most once, however often it is sent.
+ *
+ * @param text the key, of 1 to 200 characters
+ * @param firstTriedMillis the time of the first attempt, by the caller's clock
+ * @param fingerprint identifies the request's content, or null if the content is not to be compared
+ */
+public record IdempotencyKey(
+        String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
+    public static final int MAX_LENGTH = 200;
+
+    private static final String WORKFLOW_START = "Workflow.Start";
+
+    public IdempotencyKey {
+        if (text.isEmpty() || text.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("the key of a request must have 1 to " + MAX_LENGTH
+                    + " characters, was [" + Unicode.abbreviate(text, MAX_LENGTH) + "]");
+        }
+        Unicode.requireWellFormed("the key of a request", text);
+    }
+
+    /** Creates a key without a fingerprint. */
+    public IdempotencyKey(String text, long firstTriedMillis) {
+        this(text, firstTriedMillis, null);
+    }
+
+    public IdempotencyKey withFingerprint(@Nullable RequestFingerprint newFingerprint) {
+        return new IdempotencyKey(text, firstTriedMillis, newFingerprint);
+    }
+
+    /**
+     * Returns the key with which to send a request. {@code once} ignores contents, except that a workflow must reject a
+     * start with another plan.
+     */
+    public IdempotencyKey forRequest(TypeProtocol protocol, Object request) {
+        if (fingerprint != null
+                || protocol.steps().isEmpty()
+                || !WORKFLOW_START.equals(WireNames.nameOf(request.getClass()))) {
+            return this;
+        }
+        EncodedValue start = protocol.encodeRequestCanonically(request);
+        RequestFingerprint.Hash hash =
+                RequestFingerprint.Hash.of(start.name(), start.cbor().bytes());
+        return withFingerprint(new RequestFingerprint(hash, hash));
+    }
+
+    /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */
+    public boolean hasOtherContentThan(IdempotencyKey other) {
+        return fingerprint != null && other.fingerprint != null && fingerprint.conflictsWith(other.fingerprint);
+    }
+}

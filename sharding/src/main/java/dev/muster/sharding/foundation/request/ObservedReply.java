@@ -1,0 +1,58 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The future of an ask's reply. If the ask is instrumented, completing the future first ends its span and timer, and
+ * then runs the caller's callbacks in the caller's trace context.
+ */
+abstract class ObservedReply<R> extends CompletableFuture<R> {
+    private final @Nullable ObservedActivity activity;
+
+    ObservedReply(@Nullable ObservedActivity activity) {
+        this.activity = activity;
+    }
+
+    final void recordReplySize(int bytes) {
+        if (activity != null) {
+            activity.setSizeBytes(bytes);
+        }
+    }
+
+    @Override
+    public final boolean complete(R reply) {
+        if (activity == null) {
+            return super.complete(reply);
+        }
+        activity.end(null);
+        return activity.runInParentSpan(() -> super.complete(reply));
+    }
+
+    @Override
+    public final boolean completeExceptionally(Throwable failure) {
+        if (activity == null) {
+            return super.completeExceptionally(failure);
+        }
+        activity.end(failure);
+        return activity.runInParentSpan(() -> super.completeExceptionally(failure));
+    }
+
+    @Override
+    public final boolean cancel(boolean mayInterrupt) {
+        if (activity != null) {
+            activity.end(new CancellationException());
+        }
+        return super.cancel(mayInterrupt);
+    }
+
+    abstract Platform platform();
+
+    @Override
+    public final <U> CompletableFuture<U> newIncompleteFuture() {
+        return platform().newFuture();
+    }
+}

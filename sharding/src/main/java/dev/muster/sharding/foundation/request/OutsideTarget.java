@@ -1,0 +1,31 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.observation.Tracer;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** An entity as the target of requests from outside the cluster. Thread safe. */
+public interface OutsideTarget<E extends Entity<E>> {
+    TypeProtocol protocol();
+
+    /** Returns a reference for one ask or watch, which sends {@code legacy} in place of the request it is upcast to. */
+    EntityRef<E> sendingLegacy(EncodedValue legacy);
+
+    /**
+     * Sends a request as {@code ask} does, or as {@code once} does if there is a key.
+     *
+     * @param timeout null for the default of {@code ask} or {@code once}
+     * @param parent the parent of the ask's span, or null for no span, whatever the current thread's span is
+     */
+    <R> CompletionStage<R> askFromOutside(
+            Request<E, R> request,
+            @Nullable Duration timeout,
+            @Nullable IdempotencyKey key,
+            Tracer.@Nullable Parent parent);
+}

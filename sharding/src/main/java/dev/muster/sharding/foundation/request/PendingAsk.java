@@ -1,0 +1,381 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.SizeEstimator;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An ask from this node that is waiting for its reply. It completes with the reply or an {@link EntityException}, on
+ * the thread that delivers the reply.
+ *
+ * <p>A thread that blocks on this future expires it at the deadline itself, so a timeout does not depend on another
+ * thread that might be blocked too. Thread safe.
+ */
+public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
+    private final AskRegistry asks;
+    private final AskTarget target;
+    private final String entityId;
+    private final Class<?> requestClass;
+    private final long startNanos;
+    private final Duration timeout;
+    private volatile @Nullable NodeId sentTo;
+    /**
+     * The delivery to resend if the owner cannot execute it yet; null once the ask has completed. It is not volatile
+     * because it is set before the request is sent, which happens before any resend.
+     */
+    private @Nullable RequestDelivery delivery;
+
+    /**
+     * Runs before a thread blocks on this ask, if the request has been held back. It is not volatile because only the
+     * thread that set it needs to see it.
+     */
+    private @Nullable Runnable beforeWaitAction;
+
+    private volatile @Nullable Rejection rejection;
+
+    /** The id that a reply from another node refers to; 0 if the request has not left this node. */
+    private volatile long correlationId;
+
+    /** The next older ask in {@link RecentAsks}, until the list is swept. */
+    private @Nullable PendingAsk<?> previous;
+
+    PendingAsk(AskRegistry asks, AskTarget target, String entityId, Class<?> requestClass, Options options) {
+        super(options.activity());
+        this.asks = asks;
+        this.target = target;
+        this.entityId = entityId;
+        this.requestClass = requestClass;
+        this.startNanos = options.startNanos();
+        this.timeout = options.timeout();
+    }
+
+    /** The start time, the timeout and the optional instrumentation of an ask. */
+    record Options(
+            long startNanos, Duration timeout, @Nullable ObservedActivity activity) {}
+
+    /**
+     * The latest reason why the owner could not execute the request yet, the number of rejections, and what followed.
+     * The resend and the deadline can coincide. Only one of them may take effect, or the caller would get "nothing was
+     * done" for a request that is on its way.
+     */
+    private record Rejection(String text, int count, AtomicReference<Sequel> sequel) {
+        Rejection(String text, int count) {
+            this(text, count, new AtomicReference<>(Sequel.UNDECIDED));
+        }
+
+        /** Chooses what follows, unless that is already decided. Returns whether {@code wanted} follows. */
+        boolean decide(Sequel wanted) {
+            return sequel.compareAndSet(Sequel.UNDECIDED, wanted) || sequel.get() == wanted;
+        }
+    }
+
+    private enum Sequel {
+        UNDECIDED,
+        RESENT,
+        EXPIRED
+    }
+
+    @Override
+    public R get() throws InterruptedException, ExecutionException {
+        awaitUntilDeadline();
+        return super.get();
+    }
+
+    @Override
+    public R get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+        if (unit.toNanos(timeout) < deadlineNanos() - asks.elapsedNanos()) {
+            prepareToWait();
+            return super.get(platform().beforeBlocking(this, unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+        }
+        return get();
+    }
+
+    @Override
+    public R join() {
+        boolean isInterrupted = false;
+        while (!isDone()) {
+            try {
+                awaitUntilDeadline();
+            } catch (InterruptedException interrupted) { // join() is not interruptible.
+                isInterrupted = true;
+            }
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return super.join();
+    }
+
+    private void awaitUntilDeadline() throws InterruptedException {
+        prepareToWait();
+        try {
+            super.get(
+                    platform().beforeBlocking(this, Math.max(0, deadlineNanos() - asks.elapsedNanos())),
+                    TimeUnit.NANOSECONDS);
+        } catch (TimeoutException late) {
+            asks.onDeadlineReached(this);
+        } catch (ExecutionException | CancellationException ended) {
+            // The caller receives this failure from the superclass.
+        }
+    }
+
+    void prepareToWait() {
+        IllegalStateException deadlock = isDone()
+                ? null
+                : asks.threads().checkWaitForReply(target.protocol().name(), entityId);
+        if (deadlock != null) {
+            completeExceptionally(deadlock);
+            release();
+        }
+        Runnable action = beforeWaitAction;
+        if (action != null) {
+            action.run();
+        }
+    }
+
+    @Override
+    Platform platform() {
+        return asks.platform();
+    }
+
+    public String entityId() {
+        return entityId;
+    }
+
+    public Class<?> requestClass() {
+        return requestClass;
+    }
+
+    /** Returns whether this is the poll of a subscription. Its reply is left encoded, and nobody waits for its end. */
+    public boolean isPoll() {
+        return requestClass == WatchKey.class;
+    }
+
+    public Duration timeout() {
+        return timeout;
+    }
+
+    /** Stores the delivery for retries. Must be called before the request is sent. */
+    public void setDelivery(RequestDelivery sentDelivery) {
+        delivery = sentDelivery;
+    }
+
+    /**
+     * An entity's requests are held back until its handler returns. If the handler blocks on this ask, {@code action}
+     * runs first to send the request.
+     */
+    public void setBeforeWaitAction(Runnable action) {
+        beforeWaitAction = action;
+    }
+
+    /**
+     * Returns why the owner could not execute the request yet, as a clause for an error message, or null if it was
+     * never rejected.
+     */
+    @Nullable
+    public String lastRejectionReason() {
+        Rejection last = rejection;
+        return last == null ? null : last.text();
+    }
+
+    public Duration elapsed() {
+        return Duration.ofNanos(asks.elapsedNanos() - startNanos);
+    }
+
+    /** Returns the remote node that the request was sent to, or null if it has not left this node. */
+    @Nullable
+    public NodeId sentTo() {
+        return sentTo;
+    }
+
+    @Override
+    public long correlationId() {
+        if (correlationId == 0) {
+            correlationId = asks.registerRemoteAsk(this);
+            if (isDone()) {
+                asks.unregisterRemoteAsk(correlationId); // The ask may have completed before it was registered.
+            }
+        }
+        return correlationId;
+    }
+
+    /** Links this ask into {@link RecentAsks}. Must be called before another thread can see this ask. */
+    void linkTo(@Nullable PendingAsk<?> previousAsk) {
+        previous = previousAsk;
+    }
+
+    /**
+     * Returns the next older ask and clears the link, so that a long-running ask does not keep all older ones in
+     * memory.
+     */
+    @Nullable
+    PendingAsk<?> unlinkPrevious() {
+        PendingAsk<?> previousAsk = previous;
+        previous = null;
+        return previousAsk;
+    }
+
+    long deadlineNanos() {
+        return startNanos + timeout.toNanos();
+    }
+
+    @Override
+    public long remainingMillis() {
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.elapsedNanos()));
+    }
+
+    @Override
+    public void markSentTo(NodeId node) {
+        sentTo = node;
+    }
+
+    @Override
+    public boolean isFinished() {
+        return isDone();
+    }
+
+    @Override
+    public void requestRetry(RequestDelivery rejectedDelivery, String text) {
+        fail(ReplyStatus.NOT_YET, text);
+    }
+
+    @Override
+    public boolean isOneWay() {
+        return false;
+    }
+
+    @Override
+    public void reply(Class<?> repliedClass, @Nullable Object value) {
+        if (isDone()) {
+            return;
+        }
+        if (target.protocol().hasImmutableReply(repliedClass) && SizeEstimator.isCertainlySmall(value)) {
+            succeed(value);
+        } else {
+            ProtocolRegistry protocols = asks.protocols();
+            replyEncoded(
+                    EncodedReply.encode(protocols, target.protocol(), repliedClass, value, protocols::messageLimit));
+        }
+    }
+
+    @Override
+    public void fail(ReplyStatus status, String text) {
+        Rejection last = rejection;
+        if (status == ReplyStatus.NOT_YET) {
+            retryLater(new Rejection(text, last == null ? 1 : last.count() + 1));
+        } else if (status == ReplyStatus.NOT_OWNER
+                && last != null) { // The shard is moving, possibly to an upgraded node.
+            retryLater(new Rejection(last.text(), last.count() + 1));
+        } else {
+            fail(status.toException(text));
+        }
+    }
+
+    /** Schedules a resend after a backoff, or fails the ask if too little time remains. */
+    private void retryLater(Rejection newRejection) {
+        rejection = newRejection;
+        release();
+        sentTo = null;
+        correlationId = 0; // A late reply must not be mistaken for the reply to the retry.
+        long delayNanos = AskBackoff.delayNanos(
+                newRejection.count(),
+                deadlineNanos() - asks.elapsedNanos(),
+                platform().random().nextDouble());
+        if (delayNanos == AskBackoff.NO_RETRY) {
+            fail(retriesExhaustedException(newRejection));
+        } else if (!isDone()) {
+            asks.scheduleResend(this, delayNanos);
+        }
+    }
+
+    void resend() {
+        RequestDelivery toResend = delivery;
+        Rejection last = rejection;
+        if (toResend != null && last != null && !isDone() && last.decide(Sequel.RESENT)) {
+            target.resend(toResend);
+        }
+    }
+
+    private EntityException retriesExhaustedException(Rejection last) {
+        return ReplyStatus.NOT_YET.toException(last.text() + "; nothing was done. The request was sent " + last.count()
+                + " times in " + elapsed().toMillis() + " ms; retry later");
+    }
+
+    /** Fails the ask because no reply arrived. Returns false if it had already completed. */
+    public boolean expire() {
+        if (isDone()) {
+            release();
+            return false;
+        }
+        Rejection last = rejection;
+        return fail(
+                last != null && last.decide(Sequel.EXPIRED)
+                        ? retriesExhaustedException(last)
+                        : target.timeoutException(this));
+    }
+
+    /** Completes the ask with an encoded reply, which may come from this node or another. */
+    @Override
+    public void replyEncoded(EncodedReply answer) {
+        if (answer.status() != ReplyStatus.SUCCESS) {
+            EntityException refusal = KeyRefusal.toException(answer);
+            if (refusal == null) {
+                fail(answer.status(), answer.text());
+            } else {
+                fail(refusal);
+            }
+            return;
+        }
+        recordReplySize(answer.value().size());
+        Object value;
+        try {
+            value = isPoll() ? answer.value() : target.protocol().decodeReply(requestClass, answer.value());
+        } catch (UnserializableMessage malformed) {
+            fail(new UnserializableMessage(
+                    target.protocol().name() + " [" + entityId + "] executed " + WireNames.displayName(requestClass)
+                            + ", but this node cannot decode the reply: " + malformed.getMessage(),
+                    malformed));
+            return;
+        }
+        succeed(value);
+    }
+
+    private boolean fail(EntityException failure) {
+        boolean isFirst = completeExceptionally(failure);
+        release();
+        return isFirst;
+    }
+
+    // the value has the request's declared reply type R, and is null only for Void
+    @SuppressWarnings({"unchecked", "NullAway"})
+    private void succeed(@Nullable Object value) {
+        complete((R) value);
+        release();
+    }
+
+    /**
+     * Unregisters the correlation id and, if the ask has completed, drops its references. Also called for asks that the
+     * caller completed or canceled.
+     */
+    void release() {
+        if (isDone()) {
+            delivery = null;
+            beforeWaitAction = null;
+        }
+        if (correlationId != 0) {
+            asks.unregisterRemoteAsk(correlationId);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.observation.TraceContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request addressed to an entity, with its reply target. This is the in-process form; an outbound stream encodes it
+ * for other nodes.
+ *
+ * @param request the user's record if it is immutable, and otherwise its {@link EncodedValue} form
+ * @param key the key by which the entity deduplicates the request, or null
+ * @param trace the request's {@link TraceContext}
+ */
+public record RequestDelivery(
+        String entityType,
+        String entityId,
+        Object request,
+        ReplyTo replyTo,
+        @Nullable DeliveryKey key,
+        String trace) {
+    /** Creates a delivery without a trace context. */
+    public RequestDelivery(
+            String entityType, String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key) {
+        this(entityType, entityId, request, replyTo, key, TraceContext.NONE);
+    }
+
+    /** Creates a delivery without a deduplication key or a trace context. */
+    public RequestDelivery(String entityType, String entityId, Object request, ReplyTo replyTo) {
+        this(entityType, entityId, request, replyTo, null);
+    }
+
+    public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
+        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace);
+    }
+
+    /**
+     * Returns the request in its wire form.
+     *
+     * @throws UnserializableMessage if the request cannot be encoded
+     */
+    public EncodedValue encodeRequest(ProtocolRegistry protocols) {
+        if (request instanceof EncodedValue alreadyEncoded) {
+            return alreadyEncoded;
+        }
+        TypeProtocol protocol = protocols.find(entityType);
+        if (protocol == null) {
+            throw new UnserializableMessage("this node has no entity type " + entityType);
+        }
+        return protocol.encodeRequest(request);
+    }
+
+    /** Returns whether this is an ask or a tell, as opposed to a stored message or a query about one. */
+    public boolean isFromCaller() {
+        return key == null || key instanceof IdempotencyKey;
+    }
+
+    /** Returns the entity's type and id for use in log and error messages. */
+    public String label() {
+        return entityType + " [" + entityId + "]";
+    }
+}

@@ -1,0 +1,22 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+
+/**
+ * Marks a request as a poll: a node asks for what follows a position, and the entity replies once there is something.
+ * The payload is the watched query, or {@link #NO_QUERY} for the entity's events or a topic's messages.
+ *
+ * @param feedId identifies the polling node's feed. A poll replaces the feed's previous one
+ * @param epoch the epoch of the position
+ * @param position the last sequence number that the node has seen, or the hash of the last reply to the query;
+ *     {@link #NO_POSITION} if there is none
+ * @param isImmediate whether to reply even if there is nothing new
+ */
+public record WatchKey(long feedId, long epoch, long position, boolean isImmediate) implements DeliveryKey {
+    public static final EncodedValue NO_QUERY = new EncodedValue("", Cbor.EMPTY);
+    public static final long NO_POSITION = -1;
+
+    /** The feed id of a single read, which replaces no other poll. */
+    public static final long NO_FEED = 0;
+}

@@ -1,0 +1,25 @@
+package dev.muster.sharding.foundation.subscription;
+
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.PollResult;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** The internal view of an {@code EntityRef} as the source of updates. Thread safe. */
+public interface PollTarget {
+    EntityName entityName();
+
+    TypeProtocol protocol();
+
+    /** Returns whether the entity's owner may run another release than this node. */
+    boolean isRolloutInProgress();
+
+    Subscriptions subscriptions();
+
+    /** Sends a poll to the entity's current owner. The future has an encoded {@link PollResult}. */
+    CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout);
+}

@@ -1,0 +1,68 @@
+package dev.muster.sharding.foundation.subscription;
+
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.PollResult;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The shared feed of a watched query. It keeps only the newest reply, which is all that a slow subscriber gets. */
+final class QueryFeed<R> extends SharedFeed<R> {
+    private final Function<Cbor, R> decoder;
+
+    /** The hash of the newest encoded reply. */
+    private long hash = WatchKey.NO_POSITION;
+
+    private volatile @Nullable R reply;
+
+    /**
+     * The hash that {@link #reply} had first. An equal reply may have another encoding, as a set in another order has.
+     */
+    private long replyId = WatchKey.NO_POSITION;
+
+    QueryFeed(PollTarget target, Subscriptions.Source source, Function<Cbor, R> decoder) {
+        super(target, source);
+        this.decoder = decoder;
+    }
+
+    @Override
+    WatchKey nextPoll(long feedId, boolean isImmediate) {
+        return new WatchKey(feedId, 0, hash, isImmediate);
+    }
+
+    /** The first reply must reflect every write that was acknowledged before the subscriber arrived. */
+    @Override
+    boolean canJoinPollInFlight(Cursor cursor) {
+        return false;
+    }
+
+    @Override
+    Runnable prepare(WatchKey poll, PollResult result) {
+        if (result.entries().isEmpty()) {
+            return () -> {};
+        }
+        R decoded = decoder.apply(result.entries().get(0).value().cbor());
+        boolean isChanged = !decoded.equals(reply);
+        return () -> {
+            hash = result.upTo();
+            if (isChanged) {
+                reply = decoded;
+                replyId = hash;
+            }
+        };
+    }
+
+    @Override
+    void onReady(Cursor cursor, PollResult result) {}
+
+    @Override
+    @Nullable
+    R next(FeedSubscription<R> subscription) {
+        Cursor cursor = subscription.cursor();
+        if (cursor.position == replyId) {
+            return null;
+        }
+        cursor.position = replyId;
+        return reply;
+    }
+}

@@ -1,0 +1,145 @@
+package dev.muster.sharding.foundation.threads;
+
+import dev.muster.sharding.Overloaded;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@code pipeBlocking} and {@code callBlocking} calls of one entity type, so that calls that hang delay no
+ * other type. Each call gets a virtual thread on JDK 21 and later; before that, calls queue for a bounded pool. Thread
+ * safe.
+ */
+public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
+    /** The limit on running and queued calls together. */
+    static final int MAX_CALLS = 10_000;
+
+    private static final int FIRST_JDK_WITH_VIRTUAL_THREADS = 21;
+
+    private final String typeName;
+    private final ThreadFactory threadFactory;
+
+    /** Null with virtual threads. */
+    private final @Nullable ThreadPoolExecutor pool;
+
+    private final Semaphore permits = new Semaphore(MAX_CALLS);
+    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+    private volatile boolean isStopped;
+
+    BlockingCalls(String typeName, int platformThreads, ClassLoader classLoader) {
+        boolean isVirtual = Runtime.version().feature() >= FIRST_JDK_WITH_VIRTUAL_THREADS;
+        ThreadFactory baseFactory = isVirtual ? virtualThreadFactory() : BlockingCalls::newPlatformThread;
+        AtomicInteger numbers = new AtomicInteger();
+        this.typeName = typeName;
+        this.threadFactory = work -> {
+            Thread thread = baseFactory.newThread(work);
+            thread.setName("muster-blocking-" + typeName + "-" + numbers.incrementAndGet());
+            thread.setDaemon(true);
+            thread.setContextClassLoader(classLoader);
+            return thread;
+        };
+        this.pool = isVirtual ? null : newBoundedPool(platformThreads, threadFactory);
+    }
+
+    /** A pooled thread would keep the thread-locals that it inherited, such as a tenant, for other entities' calls. */
+    private static Thread newPlatformThread(Runnable work) {
+        return new Thread(null, work, "", 0, /* inheritThreadLocals= */ false);
+    }
+
+    private static ThreadFactory virtualThreadFactory() {
+        try {
+            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+            Class<?> builderType = Class.forName("java.lang.Thread$Builder");
+            builderType
+                    .getMethod("inheritInheritableThreadLocals", boolean.class)
+                    .invoke(builder, false);
+            return (ThreadFactory) builderType.getMethod("factory").invoke(builder);
+        } catch (ReflectiveOperationException missing) {
+            throw new LinkageError("JDK " + Runtime.version() + " lacks virtual threads", missing);
+        }
+    }
+
+    private static ThreadPoolExecutor newBoundedPool(int size, ThreadFactory threads) {
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    /**
+     * Starts a call, which must not throw.
+     *
+     * @return an action that interrupts the call, or prevents it if it has not begun
+     * @throws Overloaded if the type has {@value #MAX_CALLS} calls in progress, or the node has stopped
+     */
+    @Override
+    public Runnable start(Runnable work) {
+        if (isStopped) {
+            throw new Overloaded("The node has stopped, so the blocking call of " + typeName + " was not made");
+        }
+        if (!permits.tryAcquire()) {
+            throw new Overloaded(typeName + " has " + MAX_CALLS
+                    + " blocking calls in progress on this node, so this one was not made");
+        }
+        Call call = new Call(work);
+        calls.add(call);
+        try {
+            if (pool == null) {
+                threadFactory.newThread(call).start();
+            } else {
+                pool.execute(call);
+            }
+        } catch (Throwable noThread) {
+            call.release();
+            throw noThread;
+        }
+        return call::abort;
+    }
+
+    int inProgressCount() {
+        return calls.size();
+    }
+
+    void stop() {
+        isStopped = true;
+        calls.forEach(Call::abort);
+        if (pool != null) {
+            pool.shutdown();
+        }
+    }
+
+    private final class Call extends FutureTask<@Nullable Void> {
+        Call(Runnable work) {
+            super(work, null);
+        }
+
+        /** A call that ignores its interrupt keeps its permit, because it keeps its thread. */
+        @Override
+        public void run() {
+            try {
+                super.run();
+            } finally {
+                release();
+            }
+        }
+
+        void abort() {
+            if (cancel(true) && pool != null && pool.remove(this)) {
+                release();
+            }
+        }
+
+        void release() {
+            if (calls.remove(this)) {
+                permits.release();
+            }
+        }
+    }
+}

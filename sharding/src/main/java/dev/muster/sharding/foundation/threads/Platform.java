@@ -1,0 +1,106 @@
+package dev.muster.sharding.foundation.threads;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/**
+ * The clocks, the randomness and the waiting that entities depend on. A node uses those of the JVM. The test kits
+ * replace them, so that the same code runs on one thread in virtual time and a seed reproduces a run. Code that runs in
+ * both must therefore get them from here.
+ */
+public interface Platform {
+    /** Returns the platform of an actor system. A simulated system's scheduler is also its platform. */
+    static Platform of(ClassicActorSystemProvider system) {
+        return system.classicSystem().scheduler() instanceof Platform simulated ? simulated : Real.INSTANCE;
+    }
+
+    long nanoTime();
+
+    long currentTimeMillis();
+
+    Instant now();
+
+    /**
+     * Returns how long code that waits for a wall-clock time may sleep before it checks whether the clock has jumped.
+     */
+    Duration clockCheckInterval();
+
+    /** Returns a generator that only the calling thread may use. */
+    RandomGenerator random();
+
+    /** Makes {@code future} fail with a {@code TimeoutException} unless it completes in time, and returns it. */
+    <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout);
+
+    /** Returns an incomplete future that is safe to block on. */
+    <T> CompletableFuture<T> newFuture();
+
+    /**
+     * Must be called before a thread blocks on {@code future} for up to {@code timeoutNanos}. A simulation has no other
+     * thread that could complete the future, so it runs here until the future is done or the time has passed.
+     *
+     * @param timeoutNanos {@code Long.MAX_VALUE} for no timeout
+     * @return how long the thread still has to block
+     */
+    long beforeBlocking(Future<?> future, long timeoutNanos);
+
+    /** Delegates to the JVM. */
+    enum Real implements Platform {
+        INSTANCE;
+
+        private static final CoarseTimeouts TIMEOUTS = new CoarseTimeouts();
+
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return System.currentTimeMillis();
+        }
+
+        @Override
+        public Instant now() {
+            return Instant.now();
+        }
+
+        @Override
+        public Duration clockCheckInterval() {
+            return Duration.ofMinutes(1);
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return ThreadLocalRandom.current();
+        }
+
+        @Override
+        public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
+            TIMEOUTS.add(future, timeout);
+            return future;
+        }
+
+        @Override
+        public <T> CompletableFuture<T> newFuture() {
+            return new CompletableFuture<>();
+        }
+
+        @Override
+        public long beforeBlocking(Future<?> future, long timeoutNanos) {
+            return timeoutNanos;
+        }
+    }
+
+    /**
+     * Runs an action whose timers only keep an idle subscription alive. A simulation postpones such timers while
+     * nothing else happens, so that idle time passes quickly.
+     */
+    default void scheduleAsHeartbeat(Runnable startTimers) {
+        startTimers.run();
+    }
+}

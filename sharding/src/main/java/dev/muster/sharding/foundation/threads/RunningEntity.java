@@ -1,0 +1,17 @@
+package dev.muster.sharding.foundation.threads;
+
+import org.jspecify.annotations.Nullable;
+
+/** The entity whose code a thread is running. Thread safe; results may be stale. */
+public interface RunningEntity {
+    String entityType();
+
+    String entityId();
+
+    /** Returns the type and the id, for log messages. */
+    String label();
+
+    /** Returns the class of the request being handled, or null during activation, recovery and passivation. */
+    @Nullable
+    Class<?> currentRequest();
+}

@@ -1,5 +1,0 @@
-/** The interface through which event-sourced entities reach their store, and its implementation on Pekko's plugins. */
-@NullMarked
-package dev.muster.sharding.journal;
-
-import org.jspecify.annotations.NullMarked;

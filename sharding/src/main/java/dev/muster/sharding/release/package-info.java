@@ -1,8 +1,0 @@
-/**
- * Rolling releases: the contract that records the schemas of stored data, and the rules for when a new release may
- * start to write data that the previous one cannot read.
- */
-@NullMarked
-package dev.muster.sharding.release;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Routes messages to the node that owns their shard, and moves shards between nodes. It contains the sender's and the
- * owner's side of both protocols. A planned hand-off does not lose, duplicate or reorder messages: each sender ends its
- * streams with a flush marker, as in Chandy and Lamport, "Distributed snapshots" (1985).
- */
-@NullMarked
-package dev.muster.sharding.routing;
-
-import org.jspecify.annotations.NullMarked;

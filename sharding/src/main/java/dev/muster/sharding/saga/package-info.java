@@ -1,8 +1,0 @@
-/**
- * The pure state machine that takes a workflow through its steps and compensations, and the records in which its
- * progress is stored. It implements sagas (Garcia-Molina and Salem, 1987).
- */
-@NullMarked
-package dev.muster.sharding.saga;
-
-import org.jspecify.annotations.NullMarked;

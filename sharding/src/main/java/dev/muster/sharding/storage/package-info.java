@@ -1,7 +1,0 @@
-/**
- * Entity persistence and recovery: events and snapshots in the journal, or the whole state in the durable state store.
- */
-@NullMarked
-package dev.muster.sharding.storage;
-
-import org.jspecify.annotations.NullMarked;

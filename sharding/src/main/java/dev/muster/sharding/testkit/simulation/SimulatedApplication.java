@@ -1,0 +1,53 @@
+package dev.muster.sharding.testkit.simulation;
+
+import com.typesafe.config.Config;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.core.entity.OutboxSender;
+import java.util.List;
+
+/** One release of the application that a {@link SimulatedCluster} runs. */
+public interface SimulatedApplication {
+    /** Returns the settings under {@code muster}, with their defaults. */
+    Config config();
+
+    /**
+     * Returns the entity types for a node that is starting. Each node must get the same classes. The node is not usable
+     * until {@link #onNodeStarted}.
+     */
+    List<EntityType<?>> entityTypes(SimulatedNode node);
+
+    /** Is called when a node that hosts entities has started. */
+    default void onNodeStarted(SimulatedNode node) {}
+
+    /** Describes the work outside of entities that is not finished, such as events that a consumer has not handled. */
+    default List<String> describeUnfinishedWork() {
+        return List.of();
+    }
+
+    /** Returns whether the entities of a type always have a pipe open, so that this is no sign of unfinished work. */
+    default boolean isAlwaysWaiting(String typeName) {
+        return false;
+    }
+
+    /** Returns the services that a node's entities use. */
+    default EntityEnvironment environment(SimulatedNode node) {
+        return node;
+    }
+
+    /** Returns the sender of a node's outbox messages. */
+    default OutboxSender outboxSender(SimulatedNode node) {
+        return new ShardedOutboxSender(node);
+    }
+
+    /** Handles a command to a shard's wake-up schedule in place of that schedule, or returns false. */
+    default boolean tryHandleWakeupCommand(Object message) {
+        return false;
+    }
+
+    /** Returns whether entities are passivated exactly at their idle time, instead of by the next periodic sweep. */
+    default boolean isPassivationExact() {
+        return false;
+    }
+}

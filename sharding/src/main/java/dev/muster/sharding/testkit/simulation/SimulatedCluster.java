@@ -1,0 +1,364 @@
+package dev.muster.sharding.testkit.simulation;
+
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster that runs an application in virtual time on the thread that created it. It owns the nodes, the network and
+ * the store, and crashes and restarts the nodes.
+ *
+ * <p>Membership and placement are not simulated. The seed assigns each entity to a node for the whole run, and a node
+ * that crashes is replaced in the same position after a failover time. To its entities, that is the same as moving to a
+ * survivor. Not thread safe.
+ */
+public final class SimulatedCluster implements AutoCloseable {
+    private static final Duration MIN_FAILOVER = Duration.ofMillis(500);
+    private static final Duration MAX_FAILOVER = Duration.ofSeconds(10);
+
+    private final Options options;
+    private final SimulatedActorSystem actorSystem;
+    private final VirtualScheduler scheduler;
+    private final FaultInjector faults;
+    private final Trace trace;
+    private final Latencies latencies;
+    private final SimulatedNetwork network = new SimulatedNetwork(this);
+    private final SimulatedStore store;
+    private final List<Position> positions = new ArrayList<>();
+    /** The test's nodes, one for each release. Earlier ones remain, because the test may still use their references. */
+    private final List<SimulatedNode> testNodes = new ArrayList<>();
+
+    private final Map<SimulatedApplication, ProtocolTable> protocolTables = new HashMap<>();
+    private final Queue<ForeignAction> foreignActions = new ConcurrentLinkedQueue<>();
+    /** The thread that runs the simulation, or null between two calls of {@link #runOnCurrentThread}. */
+    private volatile @Nullable Thread kitThread = Thread.currentThread();
+
+    private SimulatedApplication application;
+    private @Nullable SimulatedApplication nextRelease;
+    private Runnable afterStep = () -> {};
+    private long lastUid;
+    private long lastSweepNanos;
+    private boolean isClosed;
+
+    /**
+     * The shape of a simulation.
+     *
+     * @param isInstant whether messages and store operations take no virtual time
+     * @param allowsOtherThreads whether work that another thread submits is run at the next step, instead of failing
+     *     the simulation as nondeterministic
+     */
+    public record Options(int nodeCount, boolean isInstant, boolean allowsOtherThreads) {}
+
+    /** The place of one node in the cluster, which its successive incarnations occupy. */
+    private static final class Position {
+        /** The deliveries that wait for the node to restart. */
+        final Queue<Consumer<SimulatedNode>> waiting = new ArrayDeque<>();
+        /** The types whose shards have been used here, and may therefore have wake-ups or remembered entities. */
+        final Set<String> usedTypes = new TreeSet<>();
+
+        @Nullable
+        SimulatedNode node;
+    }
+
+    private record ForeignAction(String description, Runnable action) {}
+
+    public SimulatedCluster(SimulatedApplication application, long seed, FaultInjector faults, Options options) {
+        this.application = application;
+        this.options = options;
+        this.faults = faults;
+        this.actorSystem = SimulatedActorSystem.acquire(seed);
+        this.scheduler = actorSystem.scheduler();
+        this.trace = new Trace(scheduler);
+        this.latencies = new Latencies(scheduler, faults, trace, options.isInstant());
+        this.store = new SimulatedStore(this, new EnvelopeSerializer(actorSystem.system()));
+        actorSystem.setStore(store);
+        scheduler.setOnClockAdvanced(this::sweepShardsIfDue);
+        scheduler.setAfterStep(this::finishStep);
+        scheduler.setCanPostponeHeartbeats(() -> subscribingNodes().stream()
+                .allMatch(node -> node.openPolls().findLaggingSources().isEmpty()));
+        testNodes.add(new SimulatedNode(this, SimulatedNode.TEST_INDEX, ++lastUid, application));
+        for (int index = 0; index < options.nodeCount(); index++) {
+            positions.add(new Position());
+        }
+        for (int index = 0; index < options.nodeCount(); index++) {
+            startNode(index);
+        }
+    }
+
+    public VirtualScheduler scheduler() {
+        return scheduler;
+    }
+
+    public FaultInjector faults() {
+        return faults;
+    }
+
+    public Trace trace() {
+        return trace;
+    }
+
+    public SimulatedStore store() {
+        return store;
+    }
+
+    /** Returns the node through which the test reaches the entities of the current release. */
+    public SimulatedNode testNode() {
+        return testNodes.get(testNodes.size() - 1);
+    }
+
+    /** Returns the nodes that host entities and are not down. */
+    public List<SimulatedNode> runningNodes() {
+        List<SimulatedNode> running = new ArrayList<>();
+        for (Position position : positions) {
+            if (position.node != null) {
+                running.add(position.node);
+            }
+        }
+        return running;
+    }
+
+    /** Sets an action that runs after each step, such as a check of invariants. */
+    public void setAfterStep(Runnable action) {
+        afterStep = action;
+    }
+
+    /** Declares the release to which the fault {@link InjectedFault#NEXT_RELEASE} switches. */
+    public void setNextRelease(SimulatedApplication release) {
+        nextRelease = release;
+    }
+
+    /** Crashes all nodes and starts them again at once. */
+    public void restartAll() {
+        for (int index = 0; index < positions.size(); index++) {
+            stopNode(index, 0);
+        }
+    }
+
+    /** Stops all nodes and starts them again with another release. */
+    public void switchTo(SimulatedApplication release) {
+        SimulatedNode testNode = new SimulatedNode(this, SimulatedNode.TEST_INDEX, ++lastUid, release); // Validates it.
+        application = release;
+        nextRelease = null;
+        testNodes.add(testNode);
+        restartAll();
+    }
+
+    SimulatedApplication application() {
+        return application;
+    }
+
+    ExtendedActorSystem actorSystem() {
+        return actorSystem.system();
+    }
+
+    Latencies latencies() {
+        return latencies;
+    }
+
+    SimulatedNetwork network() {
+        return network;
+    }
+
+    List<SimulatedNode> testNodes() {
+        return testNodes;
+    }
+
+    /** Returns all nodes on which a subscription may be open. */
+    List<SimulatedNode> subscribingNodes() {
+        List<SimulatedNode> nodes = runningNodes();
+        nodes.addAll(testNodes);
+        return nodes;
+    }
+
+    ProtocolTable protocolTableOf(SimulatedApplication release, List<EntityType<?>> types) {
+        return protocolTables.computeIfAbsent(release, any -> ProtocolTable.of(types));
+    }
+
+    @Nullable
+    TypeProtocol findProtocol(String typeName) {
+        return testNode().protocols().find(typeName);
+    }
+
+    int nodeIndexOf(EntityName entity) {
+        return (int) (faults.hash(entity.type(), entity.id()) * positions.size());
+    }
+
+    @Nullable
+    SimulatedNode findRunningNode(int index) {
+        return positions.get(index).node;
+    }
+
+    boolean isAnyNodeDown() {
+        return positions.stream().anyMatch(position -> position.node == null);
+    }
+
+    /** Runs a delivery now, or when the node has restarted. */
+    void whenRunning(int index, Consumer<SimulatedNode> delivery) {
+        Position position = positions.get(index);
+        if (position.node == null) {
+            position.waiting.add(delivery);
+        } else {
+            delivery.accept(position.node);
+        }
+    }
+
+    /** Offers the arrival of a request as an opportunity for the faults that hit a shard, a node or all nodes. */
+    void injectClusterFault(SimulatedNode node, EntityName receiver) {
+        String label = receiver.type() + " [" + receiver.id() + "]";
+        SimulatedGateway gateway = node.gateway(receiver.type());
+        SimulatedApplication release = nextRelease;
+        if (faults.strikes(InjectedFault.CRASH, label)) {
+            crash(node.index(), label, "as a request arrives");
+        } else if (faults.strikes(InjectedFault.FULL_RESTART, label)) {
+            trace.addFault(label, () -> "all nodes crash");
+            for (int index = 0; index < positions.size(); index++) {
+                stopNode(index, drawFailoverNanos(index));
+            }
+        } else if (release != null && faults.strikes(InjectedFault.NEXT_RELEASE, label)) {
+            trace.addFault(label, () -> "all nodes restart with the next release");
+            switchTo(release);
+        } else if (gateway != null && faults.strikes(InjectedFault.HAND_OFF, label)) {
+            trace.addFault(label, () -> "its shard is handed off");
+            gateway.shard().handOff();
+        }
+    }
+
+    /** Crashes a node, unless it is down already. The trace shows the crash at {@code participant}. */
+    void crash(int index, String participant, String circumstance) {
+        if (findRunningNode(index) != null) {
+            trace.addFault(participant, () -> SimulatedNode.nameOf(index) + " crashes " + circumstance);
+            stopNode(index, drawFailoverNanos(index));
+        }
+    }
+
+    private long drawFailoverNanos(int index) {
+        return faults.drawNanos("failover", SimulatedNode.nameOf(index), MIN_FAILOVER, MAX_FAILOVER);
+    }
+
+    private void stopNode(int index, long downtimeNanos) {
+        Position position = positions.get(index);
+        SimulatedNode stopped = position.node;
+        if (stopped == null) {
+            return;
+        }
+        position.node = null;
+        stopped.gateways().stream()
+                .filter(gateway -> gateway.shardIfStarted() != null)
+                .forEach(gateway -> position.usedTypes.add(gateway.protocol().name()));
+        stopped.stop();
+        scheduler.runAfter(downtimeNanos, () -> {
+            runningNodes().forEach(node -> node.asks().onNodeRemoved(stopped.id()));
+            testNodes.forEach(node -> node.asks().onNodeRemoved(stopped.id()));
+            trace.addNote(stopped.name(), () -> "restarts");
+            startNode(index);
+        });
+    }
+
+    private void startNode(int index) {
+        Position position = positions.get(index);
+        SimulatedNode node = new SimulatedNode(this, index, ++lastUid, application);
+        position.node = node;
+        node.gateways().stream()
+                .filter(gateway ->
+                        position.usedTypes.contains(gateway.protocol().name()))
+                .forEach(SimulatedGateway::shard);
+        for (Consumer<SimulatedNode> next = position.waiting.poll(); next != null; next = position.waiting.poll()) {
+            next.accept(node);
+        }
+        application.onNodeStarted(node);
+    }
+
+    private void sweepShardsIfDue() {
+        if (application.isPassivationExact()
+                || scheduler.nanoTime() - lastSweepNanos >= SimulatedShard.MIN_SWEEP_INTERVAL.toNanos()) {
+            lastSweepNanos = scheduler.nanoTime();
+            runningNodes().forEach(node -> node.startedShards().forEach(SimulatedShard::sweep));
+        }
+    }
+
+    /** Runs an action in a step of its own, without advancing the clock. Until then, it counts as in flight. */
+    public void submit(Runnable action) {
+        latencies.transmitUnordered(0, action);
+    }
+
+    /** Returns whether a message, a store operation or a submitted action is under way. */
+    public boolean isAnythingInFlight() {
+        return latencies.isAnythingInFlight();
+    }
+
+    /**
+     * Makes the caller the simulation's thread for the duration of an action. Afterward the simulation has no thread,
+     * so all work is set aside until the next call, which may come from another one.
+     */
+    public void runOnCurrentThread(Runnable action) {
+        Thread outer = scheduler.isRunning() ? kitThread : null;
+        kitThread = Thread.currentThread();
+        scheduler.resumeOnCurrentThread();
+        try {
+            action.run();
+        } finally {
+            kitThread = outer;
+        }
+    }
+
+    public boolean isKitThread() {
+        return Thread.currentThread().equals(kitThread);
+    }
+
+    /**
+     * Runs an action if the caller is the simulation's thread. Any other thread would make the run depend on real time,
+     * so its action is set aside for the next step.
+     *
+     * @param description what the thread did, as a predicate in the past tense
+     */
+    public void runOnKitThread(String description, Runnable action) {
+        if (!isKitThread()) {
+            foreignActions.add(
+                    new ForeignAction("The thread [" + Thread.currentThread().getName() + "] " + description, action));
+        } else if (!isClosed) {
+            action.run();
+        }
+    }
+
+    private void finishStep() {
+        for (ForeignAction foreign = foreignActions.poll(); foreign != null; foreign = foreignActions.poll()) {
+            if (!options.allowsOtherThreads()) {
+                throw new AssertionError(foreign.description() + ". The kit runs on one thread, so that a seed can be"
+                        + " repeated; use a test double that completes its stages without another thread");
+            }
+            submit(foreign.action());
+        }
+        afterStep.run();
+    }
+
+    /** Stops all nodes without running any more application code. */
+    @Override
+    public void close() {
+        if (!isClosed) {
+            runningNodes().forEach(SimulatedNode::stop);
+            testNodes.forEach(SimulatedNode::stop);
+            isClosed = true;
+            actorSystem.release();
+        }
+    }
+
+    public boolean isClosed() {
+        return isClosed;
+    }
+}

@@ -1,0 +1,125 @@
+package dev.muster.sharding.testkit.simulation;
+
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.cluster.routing.EntityGateway;
+import dev.muster.sharding.cluster.routing.TellRetrier;
+import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.observation.EntityTypeObserver;
+import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.request.AskRegistry;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.subscription.Subscriptions;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated node's access to the entities of one type. Not thread safe. */
+final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
+    private final SimulatedNode node;
+    private final EntityTypeContext typeContext;
+    private final TellRetrier tellRetrier = new TellRetrier(this);
+    private @Nullable SimulatedShard shard;
+
+    SimulatedGateway(SimulatedNode node, EntityTypeContext typeContext) {
+        this.node = node;
+        this.typeContext = typeContext;
+    }
+
+    SimulatedNode node() {
+        return node;
+    }
+
+    /** Returns this node's shard of the type, and starts it if necessary. */
+    SimulatedShard shard() {
+        if (shard == null) {
+            shard = new SimulatedShard(node, typeContext);
+        }
+        return shard;
+    }
+
+    @Nullable
+    SimulatedShard shardIfStarted() {
+        return shard;
+    }
+
+    @Override
+    public Route routeTo(String entityId) {
+        return this;
+    }
+
+    @Override
+    public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+        node.cluster().runOnKitThread("sent a request to " + delivery.label(), () -> {
+            if (delivery.replyTo() instanceof PendingAsk<?> ask) {
+                node.scheduler().scheduleAsHeartbeatIf(ask.isPoll(), () -> node.watchDeadline(ask, delivery.label()));
+                if (delivery.key() instanceof WatchKey key) {
+                    node.openPolls().onSent(ask, new EntityName(delivery.entityType(), delivery.entityId()), key);
+                }
+            }
+            if (node.isRunning()) {
+                node.cluster().network().send(this, delivery);
+            }
+        });
+        return null;
+    }
+
+    @Override
+    public EntityException timeoutException(PendingAsk<?> ask) {
+        int owner = node.cluster().nodeIndexOf(new EntityName(typeContext.typeName(), ask.entityId()));
+        SimulatedNode running = node.cluster().findRunningNode(owner);
+        String progress = running == null
+                ? "its node is down"
+                : running.findActivation(typeContext.typeName(), ask.entityId())
+                        .map(Activation::describeProgress)
+                        .orElse("");
+        return new AskTimeout(new AskTimeout.Circumstances(
+                typeContext.typeName() + " [" + ask.entityId() + "]",
+                WireNames.displayName(ask.requestClass()),
+                Collections.min(List.of(ask.elapsed(), ask.timeout())),
+                Integer.toString(owner),
+                SimulatedNode.nameOf(owner),
+                progress));
+    }
+
+    @Override
+    public EntityTypeContext typeContext() {
+        return typeContext;
+    }
+
+    @Override
+    public EntityTypeObserver observer() {
+        return Observers.of(node.system()).forEntityType(typeContext.typeName());
+    }
+
+    @Override
+    public AskRegistry asks() {
+        return node.asks();
+    }
+
+    @Override
+    public Subscriptions subscriptions() {
+        return node.subscriptions();
+    }
+
+    @Override
+    public ShardingStats counters() {
+        return ShardingStats.of(node.system());
+    }
+
+    @Override
+    public TellRetrier tellRetrier() {
+        return tellRetrier;
+    }
+
+    @Override
+    public boolean hasLease() {
+        return node.isRunning();
+    }
+}

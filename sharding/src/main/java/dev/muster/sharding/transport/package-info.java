@@ -1,9 +1,0 @@
-/**
- * Ordered message streams between nodes, with credit-based flow control. The scheme follows HTTP/2 (RFC 9113, section
- * 5.2), except that a credit carries an absolute position instead of an increment, so a lost, duplicated or reordered
- * credit does no harm.
- */
-@NullMarked
-package dev.muster.sharding.transport;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,113 @@
+package dev.muster.sharding.workflow.saga;
+
+import dev.muster.sharding.Wire;
+import java.nio.charset.StandardCharsets;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored state of a workflow entity. The component names are part of the storage format.
+ *
+ * @param plan the plan with which the workflow was started; null before the start
+ * @param changed the plan including the results of steps; null until one has changed it
+ * @param startedMillis the start time in epoch milliseconds, which distinguishes this run from earlier, erased runs
+ *     with the same id
+ * @param progress the current step and its status
+ * @param flow null as long as an earlier version of Muster could continue the workflow
+ * @param history null if an earlier version of Muster stored the state
+ * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
+ */
+@Wire("Workflow.Run")
+public record WorkflowState<P>(
+        @Nullable P plan,
+        @Nullable P changed,
+        long startedMillis,
+        SagaProgress progress,
+        @Nullable FlowState flow,
+        @Nullable SagaHistory history,
+        @Nullable Decisions decisions) {
+    public static <P> WorkflowState<P> notStarted() {
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null);
+    }
+
+    /** Returns the plan including the results of steps, or null before the start. */
+    public @Nullable P currentPlan() {
+        return changed == null ? plan : changed;
+    }
+
+    public FlowState flowOrEmpty() {
+        return flow == null ? FlowState.EMPTY : flow;
+    }
+
+    public Decisions currentDecisions() {
+        return decisions == null || decisions.turn() != progress.turn() ? Decisions.UNKNOWN : decisions;
+    }
+
+    public SagaHistory historyOrEmpty() {
+        return history == null ? SagaHistory.EMPTY : history;
+    }
+
+    /** Returns the branches that the current step is waiting for, or null if it is not waiting for branches. */
+    public @Nullable FanOutState activeFanOut() {
+        return progress.awaited() == AwaitedInput.ANSWER
+                ? flowOrEmpty().fanOuts().get(progress.step())
+                : null;
+    }
+
+    /** Returns whether the current step, or any of its branches, is being compensated. */
+    public boolean isCompensating() {
+        return activities().anyMatch(run -> run.phase() == SagaPhase.UNDOING);
+    }
+
+    public boolean isAwaitingCall() {
+        return activities().anyMatch(run -> run.awaited() == AwaitedInput.CALL);
+    }
+
+    /** Returns the progress of the current step or, if it has branches in progress, of each of them. */
+    public Stream<SagaProgress> activities() {
+        FanOutState fanOut = activeFanOut();
+        return fanOut == null ? Stream.of(progress) : fanOut.active().stream().map(FanOutState.ActiveBranch::progress);
+    }
+
+    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
+        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null, null);
+    }
+
+    /** Returns a copy with the given plan. The initial plan is not stored twice. */
+    public WorkflowState<P> withPlan(P currentPlan) {
+        return new WorkflowState<>(
+                plan, currentPlan == plan ? null : currentPlan, startedMillis, progress, flow, history, decisions);
+    }
+
+    /**
+     * Returns a copy with the state of a saga. A workflow that has not started is stored only for its signals, which an
+     * earlier version of Muster would discard, so it always has a flow.
+     */
+    public WorkflowState<P> withSaga(Saga saga, @Nullable Decisions newDecisions) {
+        boolean needsFlow = plan == null || !saga.flow().equals(FlowState.EMPTY);
+        return new WorkflowState<>(
+                plan,
+                changed,
+                startedMillis,
+                saga.progress(),
+                needsFlow ? saga.flow() : null,
+                saga.history(),
+                newDecisions);
+    }
+
+    /**
+     * Returns the idempotency key of a call. It is the same for every attempt, and differs between workflows, runs with
+     * the same id, steps, passes and branches, and between a step and its compensation.
+     *
+     * @param branchKey empty for a step without branches
+     */
+    public String idempotencyKey(
+            String typeName, String workflowId, SagaPhase phase, String step, int pass, String branchKey) {
+        String text = String.join("|", typeName, workflowId, Long.toString(startedMillis), phase.name(), step);
+        // Earlier versions of Muster had neither passes nor branches, and their calls must keep their keys.
+        String suffix = pass == 1 && branchKey.isEmpty() ? "" : "\0" + pass + "\0" + branchKey;
+        return UUID.nameUUIDFromBytes((text + suffix).getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * The pure state machine that takes a workflow through its steps and compensations, and the records in which its
+ * progress is stored. It implements sagas (Garcia-Molina and Salem, 1987).
+ */
+@NullMarked
+package dev.muster.sharding.workflow.saga;
+
+import org.jspecify.annotations.NullMarked;

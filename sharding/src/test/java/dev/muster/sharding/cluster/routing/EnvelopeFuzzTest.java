@@ -1,0 +1,91 @@
+package dev.muster.sharding.cluster.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.cluster.transport.MessageChunk;
+import dev.muster.sharding.cluster.transport.StreamBatch;
+import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.cluster.transport.StreamItemCodec;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.io.NotSerializableException;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Checks that arbitrary bytes are either decoded as an envelope, including the messages of a batch, or rejected. The
+ * first byte selects the kind of envelope. The normal build runs the committed inputs; with {@code JAZZER_FUZZ=1},
+ * Jazzer searches for new ones.
+ */
+class EnvelopeFuzzTest {
+    static final List<String> MANIFESTS = List.of("A", "E", "S", "L", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD");
+    private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());
+
+    @FuzzTest(maxDuration = "60s")
+    void any_bytes_are_an_envelope_that_comes_back_or_are_refused(byte[] bytes) throws NotSerializableException {
+        if (bytes.length == 0) {
+            return;
+        }
+        String manifest = MANIFESTS.get(Math.floorMod(bytes[0], MANIFESTS.size()));
+        Object envelope;
+        try {
+            envelope = SERIALIZER.fromBinary(Arrays.copyOfRange(bytes, 1, bytes.length), manifest);
+        } catch (NotSerializableException refused) {
+            return;
+        }
+
+        assertThat(SERIALIZER.manifest(envelope)).isEqualTo(manifest);
+        assertThat(SERIALIZER.fromBinary(SERIALIZER.toBinary(envelope), manifest))
+                .isEqualTo(envelope);
+        if (envelope instanceof StreamBatch batch) {
+            readItems(batch);
+        }
+    }
+
+    private static void readItems(StreamBatch batch) {
+        Counting counting = new Counting();
+        try {
+            assertThat(StreamItemCodec.read(batch.items(), counting)).isEqualTo(counting.items);
+        } catch (MalformedFrameException refused) {
+            assertThat(counting.items).isLessThanOrEqualTo(batch.items().size());
+        }
+    }
+
+    private static final class Counting implements StreamItemCodec.Handler {
+        private int items;
+
+        @Override
+        public void onRequest(int shard, long epoch, RequestDelivery delivery, long ask, long timeoutMillis) {
+            assertThat(shard).isNotNegative();
+            items++;
+        }
+
+        @Override
+        public void onReply(StreamItem.Reply reply) {
+            items++;
+        }
+
+        @Override
+        public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
+            items++;
+        }
+
+        @Override
+        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
+            items++;
+        }
+
+        @Override
+        public void onChunk(MessageChunk chunk) {
+            assertThat(chunk.totalBytes()).isPositive();
+            items++;
+        }
+
+        @Override
+        public void onUnknownKind() {
+            items++;
+        }
+    }
+}

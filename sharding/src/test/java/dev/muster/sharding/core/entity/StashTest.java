@@ -1,0 +1,107 @@
+package dev.muster.sharding.core.entity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class StashTest {
+    private static final RequestDelivery REQUEST =
+            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), ReplyTo.IGNORE);
+    private static final RequestDelivery ASKED =
+            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), Asking.SOMEBODY);
+
+    private final Stash room = new Stash();
+
+    @Test
+    void messages_are_polled_in_arrival_order() {
+        TimerFired tick = new TimerFired("tick", "now", null);
+        Piped pipe = new Piped(null, () -> "home", "", false);
+        room.offer(tick);
+        room.offer(REQUEST);
+        room.offer(pipe);
+
+        assertThat(List.of(room.poll(), room.poll(), room.poll())).containsExactly(tick, REQUEST, pipe);
+        assertThat(room.poll()).isNull();
+    }
+
+    @Test
+    void rejects_asks_beyond_the_limit_but_accepts_tells() {
+        room.offer(new TimerFired("tick", 1, null));
+        for (int i = 0; i < Stash.MAX_REQUESTS; i++) {
+            assertThat(room.offer(ASKED)).isTrue();
+        }
+
+        assertThat(room.offer(ASKED)).isFalse();
+        assertThat(room.offer(REQUEST)).isTrue();
+        assertThat(room.offer(new Piped(null, () -> 1, "", false))).isTrue();
+        room.poll();
+        room.poll();
+        assertThat(room.offer(ASKED)).isFalse();
+        room.poll();
+        assertThat(room.offer(ASKED)).isTrue();
+        assertThat(room.requestCount()).isEqualTo(Stash.MAX_REQUESTS);
+    }
+
+    @Test
+    void draining_returns_requests_and_discards_internal_messages() {
+        room.offer(new TimerFired("tick", 1, null));
+        room.offer(REQUEST);
+        room.offer(new Piped(null, () -> 1, "", false));
+        List<RequestDelivery> left = new ArrayList<>();
+
+        room.drainRequests(left::add);
+
+        assertThat(left).containsExactly(REQUEST);
+        assertThat(room.poll()).isNull();
+    }
+
+    /** A caller that expects a reply. */
+    private enum Asking implements ReplyTo {
+        SOMEBODY;
+
+        @Override
+        public long correlationId() {
+            return 1;
+        }
+
+        @Override
+        public long remainingMillis() {
+            return -1;
+        }
+
+        @Override
+        public void markSentTo(NodeId node) {}
+
+        @Override
+        public boolean isFinished() {
+            return false;
+        }
+
+        @Override
+        public void reply(Class<?> request, @Nullable Object value) {}
+
+        @Override
+        public void replyEncoded(dev.muster.sharding.foundation.request.EncodedReply answer) {}
+
+        @Override
+        public void fail(ReplyStatus status, String text) {}
+
+        @Override
+        public void requestRetry(RequestDelivery request, String text) {}
+
+        @Override
+        public boolean isOneWay() {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+package dev.muster.sharding.core.storage;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.WriterIds;
+import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.junit.jupiter.api.Test;
+
+/** Runs several owners of one entity against a store with two separate fences, which the simulation does not have. */
+class PatchLogTest {
+    private final TreeMap<Long, PersistentRepr> journal = new TreeMap<>();
+    private final List<String> acknowledged = new ArrayList<>();
+    private long highestSequenceNr;
+    private StoredState record = stateOf("");
+    private Object recordFence;
+    private Object journalFence;
+
+    @Test
+    void racing_and_crashing_owners_lose_no_acknowledged_write_and_leave_no_patch_behind() {
+        int acknowledgedWrites = 0;
+        for (int seed = 0; seed < 500; seed++) {
+            PatchLogTest store = new PatchLogTest();
+            store.race(seed);
+            acknowledgedWrites += store.acknowledged.size();
+        }
+
+        assertThat(acknowledgedWrites).isGreaterThan(5000);
+    }
+
+    @Test
+    void recovery_fails_if_a_patch_is_missing() {
+        PatchedState state = new PatchedState(record, new StoredState.Checkpoint(4, false));
+
+        assertThatThrownBy(() -> state.replay(List.of(), 5)).hasMessageContaining("lost writes");
+    }
+
+    private void race(int seed) {
+        Random random = new Random(seed);
+        List<Owner> owners = new ArrayList<>();
+        for (int step = 0; step < 400; step++) {
+            owners.removeIf(owner -> owner.steps.isEmpty());
+            if (owners.isEmpty() || random.nextInt(25) == 0) {
+                owners.add(new Owner(random));
+            }
+            // Earlier owners mostly stall, so that they resume with very old knowledge.
+            Owner owner = owners.get(random.nextInt(8) == 0 ? random.nextInt(owners.size()) : owners.size() - 1);
+            owner.steps.remove().run();
+
+            String committed = textOf((StoredState)
+                    PatchedState.read(() -> Optional.of(record), this::replay).orElseThrow());
+            assertThat(acknowledged).as("seed %d", seed).allMatch(committed::startsWith);
+            assertThat(record.checkpoint() != null || journal.isEmpty())
+                    .as("seed %d", seed)
+                    .isTrue();
+        }
+    }
+
+    private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        journal.tailMap(fromSequenceNr).values().forEach(consumer);
+        return highestSequenceNr;
+    }
+
+    private static StoredState stateOf(String text) {
+        return new StoredState(new EncodedValue("Text", new Cbor(text.getBytes(UTF_8))));
+    }
+
+    private static String textOf(StoredState state) {
+        return new String(state.state().cbor().bytes(), UTF_8);
+    }
+
+    /** Appends to the text until an operation fails. */
+    private final class Owner implements JournalSession {
+        private final Queue<Runnable> steps = new ArrayDeque<>();
+        private final Random random;
+        private PatchLog log;
+
+        Owner(Random random) {
+            this.random = random;
+            steps.add(() -> {
+                recordFence = this;
+                whenDone(
+                        record.checkpoint() == null
+                                ? completedFuture(record)
+                                : openLog().recover(record, record.checkpoint()),
+                        recovered -> writeAfter(textOf(recovered)));
+            });
+        }
+
+        private void writeAfter(String text) {
+            String next = text + random.nextInt(1000) + ",";
+            CompletableFuture<?> write;
+            if (log != null && !log.hasEnded()) {
+                write = log.append(stateOf(next), List.of(FollowUp.values()).get(Math.max(0, random.nextInt(6) - 3)));
+            } else {
+                write = random.nextBoolean() ? openLog().start(stateOf(next)) : writeRecord(stateOf(next));
+            }
+            whenDone(write, done -> {
+                acknowledged.add(next);
+                writeAfter(next);
+            });
+        }
+
+        @SuppressWarnings("FutureReturnValueIgnored") // An owner stops after a failure.
+        private <T> void whenDone(CompletableFuture<T> operation, Consumer<T> next) {
+            operation.thenAccept(next);
+        }
+
+        private PatchLog openLog() {
+            log = new PatchLog("log", this, this::writeRecord, Runnable::run);
+            return log;
+        }
+
+        private CompletableFuture<?> writeRecord(StoredState next) {
+            return whileHolding(() -> recordFence, () -> record = next);
+        }
+
+        private CompletableFuture<?> whileHolding(Supplier<Object> fence, Runnable change) {
+            return CompletableFuture.runAsync(
+                    () -> {
+                        if (!equals(fence.get())) {
+                            throw new IllegalStateException("fenced");
+                        }
+                        change.run();
+                    },
+                    steps::add);
+        }
+
+        @Override
+        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
+            return CompletableFuture.runAsync(() -> journalFence = this, steps::add)
+                    .thenApply(fenced -> List.of());
+        }
+
+        @Override
+        public CompletableFuture<Long> replay(
+                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
+            return CompletableFuture.supplyAsync(() -> PatchLogTest.this.replay(fromSequenceNr, consumer), steps::add);
+        }
+
+        @Override
+        public CompletableFuture<?> append(long sequenceNr, List<?> payloads) {
+            return whileHolding(() -> journalFence, () -> {
+                journal.put(sequenceNr, WriterIds.toEntry(1, "log", sequenceNr, payloads.get(0)));
+                highestSequenceNr = sequenceNr;
+            });
+        }
+
+        @Override
+        public CompletableFuture<?> deleteTo(long sequenceNr) {
+            return whileHolding(() -> journalFence, () -> {
+                journal.headMap(sequenceNr, true).clear();
+                highestSequenceNr = Math.max(highestSequenceNr, sequenceNr);
+            });
+        }
+
+        @Override
+        public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
+            throw new AssertionError("a patch log has no snapshots");
+        }
+
+        @Override
+        public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
+            throw new AssertionError("a patch log has no snapshots");
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,231 @@
+package dev.muster.sharding.foundation.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.sharding.CapturedLog;
+import dev.muster.sharding.UnserializableMessage;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ReadBackCheckTest {
+    sealed interface Value {}
+
+    record Prices(SortedSet<BigDecimal> all) implements Value {}
+
+    record Groups(Set<List<String>> all) implements Value {}
+
+    record Counts(Map<String, Integer> all) implements Value {}
+
+    record SortedCounts(SortedMap<String, Integer> all) implements Value {}
+
+    record Bag(Collection<String> all) implements Value {}
+
+    record Nested(Optional<Map<String, Value[]>> inner) implements Value {}
+
+    record Cents(long amount) implements Value {
+        Cents {
+            amount *= 100;
+        }
+    }
+
+    record NonEmpty(List<String> items) implements Value {
+        NonEmpty {
+            if (items.isEmpty()) {
+                throw new IllegalArgumentException("no items");
+            }
+        }
+    }
+
+    record WithFee(List<Integer> lines) implements Value {
+        WithFee {
+            lines.add(1);
+        }
+    }
+
+    record Sorted(Map<String, List<Integer>> lines) implements Value {
+        Sorted {
+            lines.values().forEach(Collections::sort);
+        }
+    }
+
+    record Copied(List<byte[]> parts, String name) implements Value {
+        Copied {
+            parts = parts.stream().map(byte[]::clone).toList();
+            name = name.strip();
+        }
+    }
+
+    record Tags(Set<String> names) implements Value {
+        Tags {
+            names.remove("");
+        }
+    }
+
+    record Pair(Value first, Value second) implements Value {}
+
+    record Gross(List<Long> cents) implements Value {
+        Gross {
+            cents.replaceAll(net -> net * 120 / 100);
+        }
+    }
+
+    record GrossByName(Map<String, Long> cents) implements Value {
+        GrossByName {
+            cents.replaceAll((name, net) -> net * 120 / 100);
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // The check compares arrays by content.
+    record GrossArray(long[] cents) implements Value {
+        GrossArray {
+            cents[0] *= 2;
+        }
+    }
+
+    record Lines(List<Long> cents) {
+        Lines {
+            cents = new ArrayList<>(cents);
+        }
+    }
+
+    record GrossLines(Lines lines) implements Value {
+        GrossLines {
+            lines.cents().replaceAll(net -> net * 120 / 100);
+        }
+    }
+
+    record NewestFirst(List<Long> ids) implements Value {
+        NewestFirst {
+            ids = new ArrayList<>(ids);
+            Collections.reverse(ids);
+        }
+    }
+
+    record Flipped(List<Boolean> flags) implements Value {
+        Flipped {
+            flags = flags.stream().map(flag -> !flag).toList();
+        }
+    }
+
+    private static final TypeCodec CODEC = TypeCodec.of(Nested.class);
+
+    @SuppressWarnings("UnusedVariable") // A comparator that treats all keys as distinct ignores them.
+    static Stream<Value> lossyValues() {
+        List<String> emptied = new ArrayList<>(List.of("secret"));
+        Value invalid = new NonEmpty(emptied);
+        Set<List<String>> mutated = new HashSet<>(List.of(emptied, List.of()));
+        emptied.clear();
+        Set<List<String>> identical = Collections.newSetFromMap(new IdentityHashMap<>());
+        identical.addAll(List.of(List.of("secret"), List.of("secret")));
+        SortedMap<String, Integer> repeated = new TreeMap<>((first, second) -> 1);
+        Stream.of(1, 2).forEach(count -> repeated.put("secret", count));
+        return Stream.of(
+                prices(Comparator.comparing(BigDecimal::toString), new BigDecimal("1.0"), new BigDecimal("1.00")),
+                prices(Comparator.nullsLast(Comparator.naturalOrder()), BigDecimal.ONE, null),
+                new Groups(identical),
+                new Groups(mutated),
+                new Counts(repeated),
+                new SortedCounts(repeated),
+                new Counts(Map.of("\u4e2d".repeat(20_000), 1)),
+                new Cents(1),
+                new Pair(new Tags(new HashSet<>(Set.of("a"))), new Groups(identical)),
+                new Gross(new ArrayList<>(List.of(100L))),
+                new GrossByName(new TreeMap<>(Map.of("secret", 100L))),
+                new GrossArray(new long[] {100}),
+                new GrossLines(new Lines(List.of(100L))),
+                new Flipped(List.of(true, true, false)),
+                new WithFee(new ArrayList<>()),
+                invalid);
+    }
+
+    @SuppressWarnings("IdentityHashMapUsage") // Such a map is one of the values under test.
+    static Stream<Value> wholeValues() {
+        SortedMap<String, Integer> caseless = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        caseless.putAll(Map.of("a", 1, "B", 2));
+        return Stream.of(
+                prices(Comparator.reverseOrder(), BigDecimal.ONE, new BigDecimal(BigInteger.TWO.pow(2000))),
+                new SortedCounts(caseless),
+                new Counts(new IdentityHashMap<>(caseless)),
+                new Counts(null),
+                new Tags(new HashSet<>(Set.of("a", ""))),
+                new Sorted(Map.of("key", new ArrayList<>(List.of(2, 1)))),
+                new Counts(Map.of("k".repeat(20_000), 1)),
+                new Bag(Set.of("a", "b")),
+                new NonEmpty(Arrays.asList("a", null)),
+                new Copied(List.of(new byte[] {1}), " a "));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("lossyValues")
+    void refuses_a_value_that_would_not_be_read_back_whole(Value value) {
+        assertThatThrownBy(() -> TypeCodec.of(Nested.class).encodeForStorage(nest(value)))
+                .isInstanceOf(UnserializableMessage.class)
+                .hasMessageNotContaining("secret");
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("wholeValues")
+    void stores_a_value_that_is_read_back_whole(Value value) {
+        Cbor stored = TypeCodec.of(Nested.class).encodeForStorage(nest(value));
+
+        assertThat(stored).isEqualTo(CODEC.encode(nest(value)));
+        assertThat(CODEC.encode(CODEC.decode(stored)).size()).isEqualTo(stored.size());
+    }
+
+    @Test
+    void an_ordinary_value_needs_no_decoding() throws Exception {
+        assertThat(new ReadBackCheck(CODEC.type()).isCertainlyReadable(nest(new NonEmpty(List.of("a")))))
+                .isTrue();
+    }
+
+    @Test
+    void the_check_does_not_change_the_values_of_a_map() {
+        List<Integer> lines = new ArrayList<>(List.of(2));
+        Value value = new Sorted(Map.of("key", lines));
+        lines.add(1);
+
+        CODEC.encodeForStorage(nest(value));
+
+        assertThat(lines).containsExactly(2, 1);
+    }
+
+    @Test
+    void stores_a_value_whose_constructor_only_reorders_it_and_warns_once() {
+        try (CapturedLog log = new CapturedLog()) {
+            CODEC.encodeForStorage(nest(new NewestFirst(List.of(1L, 2L))));
+            TypeCodec.of(NewestFirst.class).encodeForStorage(new NewestFirst(List.of(3L, 4L)));
+
+            assertThat(log.containing("reorders its component [ids]")).hasSize(1);
+        }
+    }
+
+    private static Nested nest(Value value) {
+        return new Nested(Optional.of(Map.of("key", new Value[] {value})));
+    }
+
+    private static Prices prices(Comparator<BigDecimal> order, BigDecimal... prices) {
+        SortedSet<BigDecimal> all = new TreeSet<>(order);
+        Collections.addAll(all, prices);
+        return new Prices(all);
+    }
+}
