@@ -2,6 +2,7 @@ package dev.muster.crdt.presence;
 
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import java.util.Collection;
 import java.util.Map;
 import java.util.SortedSet;
@@ -89,7 +90,9 @@ final class MemberVisibility {
      * time.
      */
     private long probationNanos(int timesHidden) {
-        return timesHidden < 2 ? 0 : hideAfterNanos << Math.min(timesHidden - 2, MAX_PROBATION_DOUBLINGS);
+        return timesHidden < 2
+                ? 0
+                : Backoff.doubling(hideAfterNanos, MAX_PROBATION_DOUBLINGS).delayNanos(timesHidden - 1);
     }
 
     private boolean canForget(FlapHistory history, long elapsedNanos) {

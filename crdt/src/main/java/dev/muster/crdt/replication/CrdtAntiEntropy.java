@@ -9,6 +9,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -42,6 +43,7 @@ final class CrdtAntiEntropy {
     private final CrdtGarbageCollector garbageCollector;
     private final RandomGenerator random;
     private final long summaryIntervalNanos;
+    private final Backoff summaryBackoff;
     private final long fetchTimeoutNanos;
 
     /**
@@ -58,6 +60,7 @@ final class CrdtAntiEntropy {
         this.garbageCollector = garbageCollector;
         this.random = random;
         this.summaryIntervalNanos = settings.digestInterval().toNanos();
+        this.summaryBackoff = Backoff.doubling(summaryIntervalNanos, MAX_INTERVAL_DOUBLINGS);
         this.fetchTimeoutNanos = 2 * settings.retransmitAfter().toNanos();
     }
 
@@ -111,8 +114,7 @@ final class CrdtAntiEntropy {
     }
 
     private void scheduleNextSummary(long nowNanos, Neighbor neighbor) {
-        long interval = summaryIntervalNanos
-                << Math.min(MAX_INTERVAL_DOUBLINGS, neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
+        long interval = summaryBackoff.delayNanos(1 + neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
         neighbor.nextSummaryNanos = nowNanos + interval + random.nextLong(summaryIntervalNanos / 4 + 1);
     }
 
@@ -148,8 +150,7 @@ final class CrdtAntiEntropy {
             from.markMayDiffer();
             from.nextSummaryNanos = nowNanos + fetchTimeoutNanos / 4;
         } else if (nowNanos - from.nextShardHashesNanos >= 0) {
-            from.nextShardHashesNanos =
-                    nowNanos + (summaryIntervalNanos << Math.min(MAX_INTERVAL_DOUBLINGS, from.mismatchRounds++)) / 2;
+            from.nextShardHashesNanos = nowNanos + summaryBackoff.delayNanos(++from.mismatchRounds) / 2;
             outgoing.add(new AddressedMessage(from.node, buildShardHashes(summary.salt())));
         }
     }

@@ -9,6 +9,7 @@ import dev.muster.crdt.durable.LogTask;
 import dev.muster.crdt.durable.ReplayedLog;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -333,7 +334,8 @@ final class DurableKeyWriter {
     void onLogFailed(long nowNanos) {
         isLogTaskRunning = false;
         state = Idle.CLOSED;
-        reopenAtNanos = nowNanos + (retransmitNanos << Math.min(MAX_BACKOFF_DOUBLINGS, consecutiveFailures++));
+        reopenAtNanos = nowNanos
+                + Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS).delayNanos(++consecutiveFailures);
     }
 
     /** Requests that everything currently in the keyspace is stored without the write-behind delay. */

@@ -12,6 +12,7 @@ import dev.muster.crdt.durable.LogTask;
 import dev.muster.crdt.durable.ReplayedLog;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +51,7 @@ public final class Replicator {
     private final Keyspace keyspace;
     private final long bufferBytes;
     private final long retransmitNanos;
+    private final Backoff retransmitBackoff;
     private final CrdtAntiEntropy antiEntropy;
     private final CrdtGarbageCollector garbageCollector;
     private final QuorumRequests quorumRequests;
@@ -69,6 +71,7 @@ public final class Replicator {
         this.keyspace = keyspace;
         this.bufferBytes = settings.bufferBytes();
         this.retransmitNanos = settings.retransmitAfter().toNanos();
+        this.retransmitBackoff = Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS);
         this.garbageCollector = new CrdtGarbageCollector(self, keyspace, settings);
         this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
         this.antiEntropy = new CrdtAntiEntropy(keyspace, garbageCollector, settings, random);
@@ -322,7 +325,7 @@ public final class Replicator {
     private void sendPendingDeltas(long nowNanos, Neighbor to, long windowBytes, List<AddressedMessage> outgoing) {
         while (!to.pendingByShard.isEmpty() && to.inFlightBytes() < windowBytes) {
             if (!to.hasBatchesInFlight()) {
-                to.retransmitAtNanos = nowNanos + (retransmitNanos << Math.min(MAX_BACKOFF_DOUBLINGS, to.missedAcks));
+                to.retransmitAtNanos = nowNanos + retransmitBackoff.delayNanos(to.missedAcks + 1);
             }
             List<ReplicationMessage.ShardDelta> parts = nextBatch(to);
             if (parts.isEmpty()) {

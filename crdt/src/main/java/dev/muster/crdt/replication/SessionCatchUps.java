@@ -4,6 +4,7 @@ import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.keyspace.SettledReplicas;
+import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -28,7 +29,7 @@ final class SessionCatchUps {
     private final Keyspace keyspace;
     private final CrdtAntiEntropy antiEntropy;
     private final CrdtGarbageCollector garbageCollector;
-    private final long retryIntervalNanos;
+    private final Backoff retryBackoff;
     private List<WaitingSession> waiting = new ArrayList<>();
     private int awaitedShards;
     private final List<WaitOutcome> finished = new ArrayList<>();
@@ -62,7 +63,7 @@ final class SessionCatchUps {
         this.keyspace = keyspace;
         this.antiEntropy = antiEntropy;
         this.garbageCollector = garbageCollector;
-        this.retryIntervalNanos = retransmitNanos / 2;
+        this.retryBackoff = Backoff.doubling(retransmitNanos / 2, MAX_BACKOFF_DOUBLINGS);
     }
 
     void addCatchUp(long requestId, SessionToken token, long deadlineNanos) {
@@ -137,9 +138,7 @@ final class SessionCatchUps {
             return;
         }
         int attempt = last == null ? 0 : last.attempt + 1;
-        fetchAttempts.put(
-                shard,
-                new FetchAttempt(attempt, nowNanos + (retryIntervalNanos << Math.min(MAX_BACKOFF_DOUBLINGS, attempt))));
+        fetchAttempts.put(shard, new FetchAttempt(attempt, nowNanos + retryBackoff.delayNanos(attempt + 1)));
         List<Neighbor> order = new ArrayList<>(neighbors);
         order.sort((left, right) ->
                 Boolean.compare(writers.contains(right.node.uid()), writers.contains(left.node.uid())));

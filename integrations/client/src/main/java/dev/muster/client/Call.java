@@ -168,7 +168,7 @@ final class Call<R> implements Transport.Activity {
                 || kind.isFinal()
                 || (kind.isAmbiguous() && key == null)
                 || (failover.isExposedNowhere() && lastAmbiguous == null)
-                || remainingNanos < delayNanos + 2 * Failover.MIN_BACKOFF_NANOS) {
+                || remainingNanos < delayNanos + 2 * Failover.BACKOFF.minNanos()) {
             fail(failure);
         } else {
             Future<?> unused = transport.schedule(delayNanos, this::attempt);

@@ -1,5 +1,6 @@
 package dev.muster.client;
 
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -10,9 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * exponentially between rounds. Not thread safe.
  */
 final class Failover {
-    static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
-    private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
-    private static final int MAX_DOUBLINGS = 10;
+    static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(50), Duration.ofSeconds(1));
 
     private final Endpoints endpoints;
     private final Set<String> triedInRound = new HashSet<>();
@@ -45,9 +44,7 @@ final class Failover {
     }
 
     long nextBackoffNanos() {
-        long nanos = Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS << backoffCount);
-        backoffCount = Math.min(backoffCount + 1, MAX_DOUBLINGS);
-        return (long) (nanos * ThreadLocalRandom.current().nextDouble(0.75, 1.25));
+        return BACKOFF.jitteredNanos(++backoffCount, ThreadLocalRandom.current().nextDouble());
     }
 
     boolean isExposedNowhere() {

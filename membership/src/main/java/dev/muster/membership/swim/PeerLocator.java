@@ -2,6 +2,7 @@ package dev.muster.membership.swim;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -190,8 +191,9 @@ final class PeerLocator {
         for (NodeId member : batch) {
             RetryState last = missingMembers.remove(member);
             int pings = last == null ? 1 : last.pings() + 1;
-            long periods = 1L << Math.min(pings - 1, MAX_BACKOFF_DOUBLINGS);
-            missingMembers.put(member, new RetryState(pings, nowNanos + periods * state.protocolPeriodNanos));
+            long delayNanos = Backoff.doubling(state.protocolPeriodNanos, MAX_BACKOFF_DOUBLINGS)
+                    .delayNanos(pings);
+            missingMembers.put(member, new RetryState(pings, nowNanos + delayNanos));
             ping(member, member);
         }
         return batch.size();

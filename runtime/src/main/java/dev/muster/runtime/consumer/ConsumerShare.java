@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -50,9 +51,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     static final String TYPE_NAME = "muster-consumer";
 
     private static final Logger LOG = OneLineLogger.of(ConsumerShare.class);
-    private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
-    private static final int MAX_BACKOFF_DOUBLINGS = 10;
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofMinutes(1));
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
     /** A step that takes this many report intervals (one minute) is reported as a failure. */
     private static final int REPORTS_UNTIL_OVERDUE = 6;
@@ -61,6 +60,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      * that slow work eventually finishes.
      */
     private static final int REPORTS_UNTIL_TIMEOUT = 30;
+
+    private static final Backoff STEP_TIMEOUT = Backoff.doubling(REPORT_INTERVAL.toNanos() * REPORTS_UNTIL_TIMEOUT, 10);
 
     /** The records of skips are written with every offset, so their number and size are kept small. */
     static final int MAX_RECORDED_SKIPS = 20;
@@ -552,9 +553,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         reader = null;
         enterPhase(Phase.BACKING_OFF);
         consumers.closeReader(id());
-        Duration delay = MIN_BACKOFF.multipliedBy(1L << Math.min(consecutiveFailures, MAX_BACKOFF_DOUBLINGS));
         consecutiveFailures++;
-        timers().after(RETRY_TIMER, delay.compareTo(MAX_BACKOFF) < 0 ? delay : MAX_BACKOFF, new TryAgain());
+        timers().after(RETRY_TIMER, BACKOFF.delay(consecutiveFailures), new TryAgain());
         publishReport();
     }
 
@@ -606,7 +606,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             LOG.warn("The consumer share [{}] is stalled: [{}]", id(), overdueReason());
         }
         if (isCurrentStepOverdue()
-                && reportsWithoutProgress >= REPORTS_UNTIL_TIMEOUT << Math.min(timeoutCount, MAX_BACKOFF_DOUBLINGS)) {
+                && REPORT_INTERVAL.toNanos() * reportsWithoutProgress >= STEP_TIMEOUT.delayNanos(timeoutCount + 1)) {
             timeoutCount++;
             long minutes = REPORT_INTERVAL.multipliedBy(reportsWithoutProgress).toMinutes();
             requireReader()

@@ -1,9 +1,8 @@
 package dev.muster.runtime.coordination;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +24,7 @@ import org.slf4j.Logger;
  */
 public final class Leadership implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Leadership.class);
-    private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
-    private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(30));
 
     private final LockClient client;
     private final String lockId;
@@ -100,9 +98,7 @@ public final class Leadership implements AutoCloseable {
      * maximum backoff.
      */
     static Duration nextBackoff(Duration previousBackoff, Duration runTime) {
-        return previousBackoff.isZero() || runTime.compareTo(MAX_BACKOFF) > 0
-                ? MIN_BACKOFF
-                : Collections.min(List.of(previousBackoff.multipliedBy(2), MAX_BACKOFF));
+        return BACKOFF.after(runTime.toNanos() > BACKOFF.maxNanos() ? Duration.ZERO : previousBackoff);
     }
 
     private void runElectionLoop() {

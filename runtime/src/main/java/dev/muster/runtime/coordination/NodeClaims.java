@@ -1,6 +1,8 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,14 +16,13 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 final class NodeClaims {
-    private static final long MIN_BACKOFF_MILLIS = 10;
-    private static final long MAX_BACKOFF_MILLIS = 500;
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(10), Duration.ofMillis(500));
 
     private final Map<Long, LockClaim> openClaims = new LinkedHashMap<>();
     private long version;
     private long knownToken;
     private long requestCount;
-    private long backoffMillis;
+    private int consecutiveFailures;
     /** The current request. Replies to any other request are ignored. */
     private @Nullable SendRequest requestInFlight;
 
@@ -65,7 +66,7 @@ final class NodeClaims {
             return List.of();
         }
         requestInFlight = null;
-        backoffMillis = 0;
+        consecutiveFailures = 0;
         List<Output> outputs = new ArrayList<>();
         for (LockClaim granted : grants.own()) {
             knownToken = Math.max(knownToken, granted.token());
@@ -76,7 +77,7 @@ final class NodeClaims {
         }
         boolean isWaiting = openClaims.values().stream().anyMatch(claim -> !claim.isGranted());
         if (isWaiting && !grants.isSettled()) {
-            outputs.add(startUpdateRequest(MIN_BACKOFF_MILLIS));
+            outputs.add(startUpdateRequest(BACKOFF.delay(1).toMillis()));
             return outputs;
         }
         outputs.add(new Confirmed(request.version()));
@@ -94,8 +95,7 @@ final class NodeClaims {
         if (!request.equals(requestInFlight)) {
             return List.of();
         }
-        backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, 2 * backoffMillis));
-        return List.of(startUpdateRequest(backoffMillis));
+        return List.of(startUpdateRequest(BACKOFF.delay(++consecutiveFailures).toMillis()));
     }
 
     /** Returns the granted and waiting claims, in the order in which they were added. */

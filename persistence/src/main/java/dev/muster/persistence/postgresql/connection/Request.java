@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.UnknownOutcomeException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  * One caller's part of an {@link Operation}. Its outcome reaches the caller after the whole statement has succeeded.
  */
 public final class Request<A, R> {
+    private static final Backoff DEFERRAL = Backoff.between(Duration.ofMillis(1), Duration.ofMillis(64));
+
     private final Operation<A, R> operation;
     private final A argument;
     private final long deadlineNanos;
@@ -95,7 +98,7 @@ public final class Request<A, R> {
 
     /** Returns the delay before the next attempt, which doubles from 1 ms to 64 ms. */
     Duration nextDeferral() {
-        return Duration.ofMillis(1L << Math.min(6, deferrals++));
+        return DEFERRAL.delay(++deferrals);
     }
 
     /** Fails the request from any thread, as a write with an unknown outcome if an attempt may have been applied. */

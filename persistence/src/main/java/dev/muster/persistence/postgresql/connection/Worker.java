@@ -1,10 +1,13 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.StoreFault;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Worker {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
-    private static final Duration MIN_BACKOFF = Duration.ofMillis(25);
-    private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(500));
 
     private final Database database;
     private final RequestQueue queue;
@@ -163,8 +165,8 @@ final class Worker {
                     batch.forEach(request -> request.abandon(database.toException(error)));
                     return;
                 }
-                Thread.sleep(Math.min(
-                        MAX_BACKOFF.toMillis(), MIN_BACKOFF.toMillis() << Math.min(consecutiveFailures - 1, 10)));
+                TimeUnit.NANOSECONDS.sleep(BACKOFF.jitteredNanos(
+                        consecutiveFailures, ThreadLocalRandom.current().nextDouble()));
             }
         }
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -57,14 +58,14 @@ public final class ShardRoute {
         FLUSHED
     }
 
-    private final long retryNanos;
+    private final Backoff backoff;
     private final ArrayDeque<NodeId> removedNodes = new ArrayDeque<>();
     private State state = State.IDLE;
     private boolean hasHeldMessages;
     private long attempt;
     private long gracePeriodId;
     private long waitStartNanos;
-    private long backoffNanos;
+    private int locateCount;
     private @Nullable NodeId owner;
     private long epoch;
     private long round;
@@ -79,7 +80,7 @@ public final class ShardRoute {
         if (retryNanos <= 0) {
             throw new IllegalArgumentException("retryNanos must be positive, was " + retryNanos);
         }
-        this.retryNanos = retryNanos;
+        this.backoff = new Backoff(Math.max(1, retryNanos / INITIAL_BACKOFF_DIVISOR), retryNanos);
     }
 
     public List<RouteOutput> onMessageHeld(long nowNanos) {
@@ -136,9 +137,7 @@ public final class ShardRoute {
 
     /** Called when the owner has stopped the shard, with or without a prepared hand-off. */
     public List<RouteOutput> onShardReleased(NodeId from, long releasedEpoch, long nowNanos) {
-        return isCurrentOwner(from, releasedEpoch)
-                ? forgetOwner(nowNanos)
-                : retryLocate(nowNanos, initialBackoffNanos());
+        return isCurrentOwner(from, releasedEpoch) ? forgetOwner(nowNanos) : retryLocate(nowNanos, 1);
     }
 
     /** Called when a member is removed. It will not reply, release the shard or deliver what was sent to it. */
@@ -147,17 +146,15 @@ public final class ShardRoute {
         if (removedNodes.size() > MAX_REMOVED_NODES) {
             removedNodes.removeFirst();
         }
-        return node.equals(owner) ? forgetOwner(nowNanos) : retryLocate(nowNanos, initialBackoffNanos());
+        return node.equals(owner) ? forgetOwner(nowNanos) : retryLocate(nowNanos, 1);
     }
 
     public List<RouteOutput> tick(long nowNanos) {
-        long waitNanos = state == State.FLUSHED ? retryNanos : backoffNanos;
+        long waitNanos = state == State.FLUSHED ? backoff.maxNanos() : backoff.delayNanos(locateCount);
         if (nowNanos - waitStartNanos < waitNanos) {
             return List.of();
         }
-        return state == State.FLUSHED
-                ? forgetOwner(nowNanos)
-                : retryLocate(nowNanos, Math.min(2 * backoffNanos, retryNanos));
+        return state == State.FLUSHED ? forgetOwner(nowNanos) : retryLocate(nowNanos, locateCount + 1);
     }
 
     /** A {@link RouteOutput.Close} is needed only if the route was open. */
@@ -180,7 +177,7 @@ public final class ShardRoute {
         state = State.LOCATING;
         attempt++;
         waitStartNanos = nowNanos;
-        backoffNanos = initialBackoffNanos();
+        locateCount = 1;
         return List.of(new RouteOutput.Locate(attempt));
     }
 
@@ -188,17 +185,13 @@ public final class ShardRoute {
      * Repeats the pending locate request. Its recipient may have ignored it during a hand-off, or may have been
      * removed.
      */
-    private List<RouteOutput> retryLocate(long nowNanos, long nextBackoffNanos) {
+    private List<RouteOutput> retryLocate(long nowNanos, int nextLocateCount) {
         if (state != State.LOCATING || !hasHeldMessages) {
             return List.of();
         }
         waitStartNanos = nowNanos;
-        backoffNanos = nextBackoffNanos;
+        locateCount = nextLocateCount;
         return List.of(new RouteOutput.Locate(attempt));
-    }
-
-    private long initialBackoffNanos() {
-        return Math.max(1, retryNanos / INITIAL_BACKOFF_DIVISOR);
     }
 
     /** Returns whether the route last led to this ownership epoch and has not seen it end. */

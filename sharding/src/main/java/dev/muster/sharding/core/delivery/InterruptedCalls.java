@@ -1,6 +1,8 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -15,10 +17,10 @@ final class InterruptedCalls {
     /** The timeout of a call, and a margin for the difference between two nodes' clocks. */
     private static final long HORIZON_MILLIS = 65_000;
 
-    private static final long FIRST_RETRY_MILLIS = 500;
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofMillis(HORIZON_MILLIS));
 
     private final WakeupSchedule schedule;
-    private final Map<String, Long> retryDelays = new HashMap<>();
+    private final Map<String, Integer> failureCounts = new HashMap<>();
 
     InterruptedCalls(WakeupSchedule schedule) {
         this.schedule = schedule;
@@ -30,13 +32,13 @@ final class InterruptedCalls {
 
     void onEntityFailed(String entityId, long nowMillis) {
         if (schedule.covers(entityId, nowMillis + HORIZON_MILLIS)) {
-            long delayMillis = retryDelays.merge(
-                    entityId, FIRST_RETRY_MILLIS, (last, first) -> Math.min(2 * last, HORIZON_MILLIS));
+            long delayMillis = BACKOFF.delay(failureCounts.merge(entityId, 1, Integer::sum))
+                    .toMillis();
             schedule.register(entityId, nowMillis + delayMillis);
         }
     }
 
     void onEntityWoken(String entityId) {
-        retryDelays.remove(entityId);
+        failureCounts.remove(entityId);
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
 import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
@@ -7,6 +8,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.RetryState.FailedMessage;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,9 +55,7 @@ public final class Outbox {
 
     private static final long OVERFLOW_INTERVAL_MILLIS = 1000;
 
-    private static final long MIN_BACKOFF_NANOS = 100_000_000;
-    private static final long MAX_BACKOFF_NANOS = 60_000_000_000L;
-    private static final int MAX_DOUBLINGS = 10;
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofMinutes(1));
 
     private final int messageLimit;
     private Generation generation = new Generation(0, 0);
@@ -286,10 +286,9 @@ public final class Outbox {
             return 0;
         }
         unscheduleQueue(queue);
-        long backoffNanos = Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS << Math.min(queue.failures, MAX_DOUBLINGS));
         queue.failures++;
         queue.probes = probes;
-        queue.retryAtNanos = nowNanos + (long) (backoffNanos * (0.75 + jitter / 2));
+        queue.retryAtNanos = nowNanos + BACKOFF.jitteredNanos(queue.failures, jitter);
         backingOffQueues.add(queue);
         return queue.failures;
     }

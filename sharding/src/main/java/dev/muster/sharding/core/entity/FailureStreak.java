@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.RestartBackoff;
 
 /**
@@ -40,11 +41,6 @@ public record FailureStreak(int count, long restartAtNanos) {
 
     /** Returns the backoff for the next failure. It starts at the configured minimum and doubles up to the maximum. */
     private long nextBackoffNanos(RestartBackoff backoff) {
-        long minNanos = backoff.least().toNanos();
-        long maxNanos = backoff.most().toNanos();
-        int doublings = count - 1;
-        return doublings >= Long.numberOfLeadingZeros(minNanos) - 1
-                ? maxNanos
-                : Math.min(minNanos << doublings, maxNanos);
+        return Backoff.between(backoff.least(), backoff.most()).delayNanos(count);
     }
 }

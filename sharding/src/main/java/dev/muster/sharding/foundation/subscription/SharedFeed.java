@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.subscription;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
@@ -35,8 +36,7 @@ abstract class SharedFeed<T> {
     /** Longer than the owner parks a poll. After this time the poll or its reply is considered lost. */
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(25).toNanos();
-    private static final int MAX_DOUBLINGS = 5;
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(800));
     private static final int FAILURES_BEFORE_WARNING = 10;
 
     private final PollTarget target;
@@ -237,8 +237,8 @@ abstract class SharedFeed<T> {
 
     final void retryLater(int failureCount, Runnable attempt) {
         registry.onPollFailed();
-        double jitter = 0.75 + registry.asks().platform().random().nextDouble() / 2;
-        long delayNanos = (long) ((MIN_BACKOFF_NANOS << Math.min(failureCount - 1, MAX_DOUBLINGS)) * jitter);
+        long delayNanos = BACKOFF.jitteredNanos(
+                failureCount, registry.asks().platform().random().nextDouble());
         registry.asks().schedule(delayNanos, attempt, () -> fail(Subscriptions.nodeStopped()));
     }
 

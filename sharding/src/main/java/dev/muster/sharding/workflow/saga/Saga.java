@@ -1,8 +1,10 @@
 package dev.muster.sharding.workflow.saga;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UndoContext.Cause;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -47,8 +49,7 @@ public final class Saga {
     /** Failure and abort reasons are truncated to this number of characters. */
     public static final int MAX_REASON_LENGTH = 500;
 
-    private static final long MAX_BACKOFF_MILLIS = 3_600_000;
-    private static final int MAX_DOUBLINGS = 20;
+    private static final Duration MAX_BACKOFF = Duration.ofHours(1);
 
     private final StepGraph graph;
     private SagaPhase phase;
@@ -630,9 +631,11 @@ public final class Saga {
     public long backoffMillis() {
         StepPolicy policy = graph.find(step);
         long firstBackoffMillis = policy == null ? 1000 : policy.firstBackoffMillis();
-        long doubledMillis =
-                Math.min(firstBackoffMillis, MAX_BACKOFF_MILLIS) << Math.min(Math.max(0, failures - 1), MAX_DOUBLINGS);
-        return Math.max(firstBackoffMillis, Math.min(doubledMillis, MAX_BACKOFF_MILLIS));
+        return firstBackoffMillis >= MAX_BACKOFF.toMillis()
+                ? firstBackoffMillis
+                : Backoff.between(Duration.ofMillis(firstBackoffMillis), MAX_BACKOFF)
+                        .delay(failures)
+                        .toMillis();
     }
 
     private boolean isStale(int stepTurn) {
