@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.spi.StoresState;
 import java.util.function.Function;
 
 /**
@@ -27,6 +28,7 @@ import java.util.function.Function;
  * @param <E> the subclass itself
  * @param <S> the type of the state
  */
+@StoresState
 public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends Entity<E> {
 
     /**

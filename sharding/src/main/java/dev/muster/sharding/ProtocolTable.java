@@ -3,9 +3,11 @@ package dev.muster.sharding;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.cluster.release.RolloutCheck;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.WorkflowDefinition;
+import dev.muster.sharding.workflow.WorkflowType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +20,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The serialization allow-list of a set of entity types: every request, reply, event and state that they may send or
@@ -65,8 +68,8 @@ public final class ProtocolTable {
         Map<String, TypeProtocol> byName = new LinkedHashMap<>();
         for (EntityType<?> type : types) {
             EntityBehavior probe = instantiate(type);
-            TypeProtocol protocol = new TypeProtocol(
-                    type.type(), probe.handledRequestTypes(), probe.upcasts(), workflowStepNames(type));
+            TypeProtocol protocol =
+                    new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type));
             if (byName.putIfAbsent(protocol.name(), protocol) != null) {
                 throw new IllegalArgumentException(
                         "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
@@ -173,9 +176,9 @@ public final class ProtocolTable {
         return protocol;
     }
 
-    private static List<String> workflowStepNames(EntityType<?> type) {
+    private static @Nullable ProcessType processOf(EntityType<?> type) {
         if (!Workflow.class.isAssignableFrom(type.type())) {
-            return List.of();
+            return null;
         }
         WorkflowDefinition<?> definition = ((Workflow<?, ?>) type.factory().get()).definition();
         try {
@@ -184,7 +187,7 @@ public final class ProtocolTable {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
         }
         definition.warnAboutDefaults();
-        return definition.stepNames();
+        return new WorkflowType(type.type(), definition.stepNames());
     }
 
     private static EntityBehavior instantiate(EntityType<?> type) {

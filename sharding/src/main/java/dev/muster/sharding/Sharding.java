@@ -9,7 +9,6 @@ import dev.muster.sharding.cluster.routing.ShardedRef;
 import dev.muster.sharding.cluster.routing.ShardingNode;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.behavior.StuckWorkflows;
 import dev.muster.sharding.core.delivery.ReplyRetentionReader;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.OutboxSender;
@@ -20,6 +19,8 @@ import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.watch.EventHistory;
+import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,7 @@ public final class Sharding implements AutoCloseable {
      */
     private record NodeReferences(
             Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows, EventHistory eventHistory)
-            implements EntityEnvironment {
+            implements WorkflowEnvironment {
         @Override
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
             return ShardedRef.forEntitySender(requireRegion(regions, type), requireValidId(id), sender);

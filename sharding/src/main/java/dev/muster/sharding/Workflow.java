@@ -2,6 +2,8 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.spi.StoresState;
+import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.workflow.Branches;
 import dev.muster.sharding.workflow.ItemBranches;
 import dev.muster.sharding.workflow.ParallelBranches;
@@ -57,12 +59,13 @@ import java.util.function.Function;
  * @param <W> the subclass itself
  * @param <P> the type of the plan, a record
  */
+@StoresState
 public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     private final WorkflowDefinition<P> definition = new WorkflowDefinition<>(getClass());
     private final WorkflowRunner<P> runner = new WorkflowRunner<>(behavior(), new RunnerHost(), definition);
 
     @Wire("Workflow.Start")
-    record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus> {}
+    record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus>, WorkflowStart<P> {}
 
     @Wire("Workflow.GetStatus")
     record GetStatus<W extends Workflow<W, P>, P>() implements Request<W, WorkflowStatus> {}

@@ -21,6 +21,9 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
@@ -56,7 +59,7 @@ final class ReleaseHost<E extends Entity<E>> {
     /** Whether all members can continue workflows that are not plain sequences. */
     volatile boolean includesWorkflowGraphs = true;
 
-    private final ClusterFeatures features = new ClusterFeatures() {
+    private final ClusterFeatures features = new WorkflowFeatures() {
         @Override
         public boolean supportsWorkflowGraphs() {
             return includesWorkflowGraphs;
@@ -108,7 +111,12 @@ final class ReleaseHost<E extends Entity<E>> {
 
     ReleaseHost(ActorTestKit kit, EntityType<E> type) {
         this.type = type;
-        EntityEnvironment none = new EntityEnvironment() {
+        EntityEnvironment none = new WorkflowEnvironment() {
+            @Override
+            public StuckWorkflows stuckWorkflows() {
+                return new StuckWorkflows();
+            }
+
             @Override
             public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> other, String id, EntityBehavior sender) {
                 throw new IllegalArgumentException("there are no others");

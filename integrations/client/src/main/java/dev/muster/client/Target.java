@@ -1,8 +1,8 @@
 package dev.muster.client;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
-import dev.muster.sharding.foundation.json.RequestJson;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;

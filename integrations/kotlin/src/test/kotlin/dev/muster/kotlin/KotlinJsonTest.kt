@@ -4,7 +4,7 @@ import dev.muster.sharding.Entity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
 import dev.muster.sharding.foundation.json.InvalidJsonException
-import dev.muster.sharding.foundation.json.RequestJson
+import dev.muster.sharding.bridge.RequestJson
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatExceptionOfType
 import org.junit.jupiter.api.Test

@@ -101,7 +101,7 @@ final class MemberQueryHandler {
             case "locks" -> listLockClaims();
             case MessageEndpoints.LIST_QUERY -> MessageEndpoints.listLocal(node, query);
             case MessageEndpoints.RETRY_QUERY, MessageEndpoints.DISCARD_QUERY ->
-                MessageEndpoints.repairLocal(node, types, query);
+                MessageEndpoints.repairLocal(node, query);
             case SubscriptionRows.QUERY -> SubscriptionRows.listLocal(node.system());
             case "decisions" -> listDecisions();
             case "log" ->

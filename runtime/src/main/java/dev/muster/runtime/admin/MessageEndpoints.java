@@ -7,7 +7,6 @@ import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.OverdueMessages;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,7 +102,7 @@ final class MessageEndpoints {
     }
 
     /** Carries out a retry or a discard. Returns no row if this member does not have the item. */
-    static List<OverdueMessages.RepairResult> repairLocal(Node node, List<EntityType<?>> types, JsonNode query) {
+    static List<OverdueMessages.RepairResult> repairLocal(Node node, JsonNode query) {
         OverdueMessages overdue = OverdueMessages.of(node.system());
         String typeName = query.path("type").asText();
         String id = query.path("id").asText();
@@ -111,9 +110,7 @@ final class MessageEndpoints {
         if (query.path("ask").asText().equals(RETRY_QUERY)) {
             return overdue.retry(typeName, id, key).stream().toList();
         }
-        boolean isWorkflow = types.stream()
-                .anyMatch(type -> type.name().equals(typeName) && Workflow.class.isAssignableFrom(type.type()));
-        return overdue.discard(typeName, id, key, query.path("force").asBoolean(), isWorkflow).stream()
+        return overdue.discard(typeName, id, key, query.path("force").asBoolean()).stream()
                 .toList();
     }
 }

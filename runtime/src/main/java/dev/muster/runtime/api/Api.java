@@ -5,7 +5,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.json.RequestJson;
+import dev.muster.sharding.bridge.RequestJson;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

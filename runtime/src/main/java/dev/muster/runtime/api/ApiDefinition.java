@@ -6,7 +6,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.ExposedRequests;
-import dev.muster.sharding.foundation.json.RequestJson;
+import dev.muster.sharding.bridge.RequestJson;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import dev.muster.runtime.web.EventEncoding;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.json.RequestJson;
+import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

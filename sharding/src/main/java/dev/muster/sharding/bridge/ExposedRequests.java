@@ -6,7 +6,6 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.MessageLimit;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.json.RequestJson;
 import java.util.List;
 import java.util.Set;
 

@@ -4,6 +4,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.core.behavior.MessageForwarder;
 import java.util.List;
 
 /**
@@ -12,7 +13,7 @@ import java.util.List;
  * that adds the messages to its outbox, so it can ignore duplicates.
  */
 @Wire(Forwarder.TYPE_NAME)
-public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position> {
+public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position> implements MessageForwarder {
     static final String TYPE_NAME = "muster-forwarder";
 
     /**

@@ -4,7 +4,6 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.json.RequestJson;
 import dev.muster.sharding.foundation.observation.Tracer;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.KeyRefusal;

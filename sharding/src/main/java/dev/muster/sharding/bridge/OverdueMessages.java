@@ -68,21 +68,20 @@ public final class OverdueMessages {
 
     /** Ends the backoff of an item. Blocks briefly, and returns empty if this node does not have the item. */
     public Optional<RepairResult> retry(String type, String id, String key) {
-        return repair(new EntityName(type, id), key, Action.RETRY, false);
+        return repair(new EntityName(type, id), key, Action.RETRY);
     }
 
     /**
      * Discards an item. Blocks briefly, and returns empty if this node does not have the item.
      *
      * @param isForced whether to skip a message's rejection handler, and to remove a repeating reminder altogether
-     * @param isWorkflow whether the type is a workflow, whose own messages and reminders must not be discarded
      */
-    public Optional<RepairResult> discard(String type, String id, String key, boolean isForced, boolean isWorkflow) {
-        return repair(new EntityName(type, id), key, isForced ? Action.REMOVE : Action.DISCARD, isWorkflow);
+    public Optional<RepairResult> discard(String type, String id, String key, boolean isForced) {
+        return repair(new EntityName(type, id), key, isForced ? Action.REMOVE : Action.DISCARD);
     }
 
-    private Optional<RepairResult> repair(EntityName entity, String key, Action action, boolean isWorkflow) {
-        return work.submit(entity, key, action, isWorkflow)
+    private Optional<RepairResult> repair(EntityName entity, String key, Action action) {
+        return work.submit(entity, key, action)
                 .map(command -> command.await(REPAIR_TIMEOUT))
                 .map(result -> new RepairResult(
                         result.status() == Status.DONE, result.status() == Status.NOT_DONE, result.message()));

@@ -13,6 +13,7 @@ import dev.muster.sharding.core.storage.UnreadableData;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.workflow.UnreadableWorkflows;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -124,8 +125,9 @@ public final class StoredEntityInspector {
 
     /** Returns the status of an unfinished workflow for which {@link #decodeState} has failed. */
     public Optional<WorkflowStatus> findUnreadableStatus(Object stored, Throwable failure) {
-        return Optional.ofNullable(
-                UnreadableData.ofState(protocol, stored, failure).workflowStatus());
+        UnreadableData data = UnreadableData.ofState(stored, failure);
+        return Optional.ofNullable(data.state())
+                .flatMap(state -> UnreadableWorkflows.findStatus(protocol, state, data.reason()));
     }
 
     /**

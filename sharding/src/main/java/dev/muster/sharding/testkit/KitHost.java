@@ -15,7 +15,6 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.behavior.StuckWorkflows;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.foundation.codec.CodecRoundTrip;
@@ -30,6 +29,8 @@ import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedShard;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
+import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -414,7 +415,7 @@ public final class KitHost<E extends Entity<E>> {
     }
 
     /** The services of the node, except that other entities are stubs and failures reach the test. */
-    private final class Environment implements EntityEnvironment {
+    private final class Environment implements WorkflowEnvironment {
         private final SimulatedNode node;
         /** The kit's count of erasures while this node was running. */
         private int knownErasureCount = erasureCount;

@@ -3,12 +3,10 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.core.behavior.PipeSink;
-import dev.muster.sharding.core.behavior.StepResults;
-import dev.muster.sharding.core.behavior.StepResults.Result;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -35,7 +33,7 @@ public final class ServiceCallAttempt {
     private final Target target;
     private final Supplier<StepResults> results;
     private final Runnable onLateResult;
-    private final EntityEnvironment environment;
+    private final WorkflowEnvironment environment;
     private final EntityName workflow;
 
     /** A pipe must deliver exactly one request, so this is set to null when that request is delivered. */
@@ -54,7 +52,7 @@ public final class ServiceCallAttempt {
 
     ServiceCallAttempt(
             WorkflowHost<?, ?> host,
-            EntityEnvironment environment,
+            WorkflowEnvironment environment,
             EntityName workflow,
             Target target,
             PipeSink pipe,

@@ -47,7 +47,7 @@ final class ServiceCalls {
             abandon(target.idempotencyKey());
             ServiceCallAttempt attempt = new ServiceCallAttempt(
                     context.host(),
-                    context.behavior().environment(),
+                    context.environment(),
                     context.name(),
                     target,
                     pipe,

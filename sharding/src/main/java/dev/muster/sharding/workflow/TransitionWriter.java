@@ -68,7 +68,7 @@ final class TransitionWriter<P> {
         } else if (next.isStuck()) {
             context.registerAsStuck(context.statusOf(after), transition.longestBackoffMillis());
         } else if (previous.isStuck() || context.isStepMissing(previous)) {
-            context.runAfterCommit(() -> context.behavior().stuckWorkflows().remove(context.name()));
+            context.runAfterCommit(() -> context.environment().stuckWorkflows().remove(context.name()));
         }
     }
 

@@ -6,8 +6,6 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.core.behavior.StepResults;
-import dev.muster.sharding.core.behavior.StuckWorkflows;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -83,8 +81,12 @@ final class WorkflowContext<P> {
         return resultWaiters;
     }
 
+    WorkflowEnvironment environment() {
+        return WorkflowEnvironment.of(behavior);
+    }
+
     StepResults stepResults() {
-        return behavior.stuckWorkflows().stepResults();
+        return environment().stuckWorkflows().stepResults();
     }
 
     long nowMillis() {
@@ -121,12 +123,12 @@ final class WorkflowContext<P> {
 
     /** Lists the workflow as stuck at once, because this release lacks the step of the given state. */
     void registerMissingStep(WorkflowState<P> state) {
-        behavior.stuckWorkflows().add(name, statusOf(state), host.now(), MISSING_STEP_ENTRY_TTL);
+        environment().stuckWorkflows().add(name, statusOf(state), host.now(), MISSING_STEP_ENTRY_TTL);
     }
 
     /** Lists the workflow as stuck for long enough to outlast its next attempt, which renews the entry. */
     void registerAsStuck(WorkflowStatus status, long backoffMillis) {
-        StuckWorkflows stuckWorkflows = behavior.stuckWorkflows();
+        StuckWorkflows stuckWorkflows = environment().stuckWorkflows();
         Duration timeToLive = Duration.ofMillis(backoffMillis).multipliedBy(2).plusMinutes(2);
         runAfterCommit(() -> stuckWorkflows.add(name, status, host.now(), timeToLive));
     }

@@ -40,9 +40,9 @@ public final class WorkflowReminders<P> {
     /** The minimum interval at which a dropped or extended deadline is checked again, in case of a rollback. */
     private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
-    private static final String WAKEUP_REMINDER = "workflow: next";
-    public static final String DEADLINE_REMINDER = "workflow: deadline";
-    static final String ERASURE_REMINDER = "workflow: end";
+    private static final String WAKEUP_REMINDER = WorkflowType.REMINDER_PREFIX + "next";
+    public static final String DEADLINE_REMINDER = WorkflowType.REMINDER_PREFIX + "deadline";
+    static final String ERASURE_REMINDER = WorkflowType.REMINDER_PREFIX + "end";
 
     private final Transition<P> transition;
     private final WorkflowContext<P> context;

@@ -5,7 +5,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.core.behavior.StepResults.Result;
+import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.NextStep;
 import dev.muster.sharding.workflow.saga.ParentLink;

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * type, because several steps may wait for that type.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
-    private static final String STEP_PREFIX = "workflow: signal ";
-    private static final String TYPE_PREFIX = "workflow: signal-type ";
+    private static final String STEP_PREFIX = WorkflowType.REMINDER_PREFIX + "signal ";
+    private static final String TYPE_PREFIX = WorkflowType.REMINDER_PREFIX + "signal-type ";
     private static final long MIN_REDELIVERY_MILLIS = 10_000;
     private static final long MAX_REDELIVERY_MILLIS = 3_600_000;
 

@@ -23,6 +23,7 @@ import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.workflow.WorkflowType;
 import dev.muster.sharding.workflow.saga.SagaPhase;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,7 +158,7 @@ final class PendingWorkCheck {
      * Scans the stored states, because a workflow that waits for a signal without a deadline is in no wake-up schedule.
      */
     private Optional<String> findRunningWorkflow(EntitySchema type) {
-        if (!droppedTypes.contains(type.typeName()) || !type.isWorkflow()) {
+        if (!droppedTypes.contains(type.typeName()) || !WorkflowType.isWorkflow(type)) {
             return Optional.empty();
         }
         return scanner.findInStates(

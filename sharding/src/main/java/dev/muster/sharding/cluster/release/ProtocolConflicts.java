@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.Incompatibility;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.workflow.WorkflowType;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,7 +38,8 @@ public final class ProtocolConflicts {
     }
 
     private static Stream<Incompatibility> findUnreadable(EntitySchema writer, EntitySchema reader) {
-        SchemaComparison comparison = new SchemaComparison(writer, reader, component -> true);
+        SchemaComparison comparison =
+                new SchemaComparison(writer, reader, component -> true).skipRequests(WorkflowType.PLAN_COPIES);
         return Stream.concat(comparison.compareRequests().stream(), comparison.compareReplies().stream())
                 .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES);
     }

@@ -4,6 +4,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.Incompatibility;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -29,9 +30,11 @@ public final class RolloutCheck {
         for (TypeProtocol protocol : protocols) {
             EntitySchema previous = previousSchemas.get(protocol.name());
             if (previous != null) {
-                SchemaComparison previousToCurrent =
-                        new SchemaComparison(previous, protocol.schema(), protocol.explicitNames()::contains);
-                SchemaComparison currentToPrevious = new SchemaComparison(protocol.schema(), previous, name -> true);
+                SchemaComparison previousToCurrent = new SchemaComparison(
+                                previous, protocol.schema(), protocol.explicitNames()::contains)
+                        .skipRequests(WorkflowType.PLAN_COPIES);
+                SchemaComparison currentToPrevious = new SchemaComparison(protocol.schema(), previous, name -> true)
+                        .skipRequests(WorkflowType.PLAN_COPIES);
                 List<Incompatibility> incompatibilities = new ArrayList<>(previousToCurrent.compareRequests());
                 incompatibilities.addAll(previousToCurrent.compareReplies());
                 currentToPrevious.compareReplies().stream()

@@ -15,7 +15,6 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.cluster.transport.TransportHandler;
-import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.Observers;
@@ -25,6 +24,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * to other nodes, and the {@link ShardControlActor}. It also derives the features that other members support from their
  * roles. Thread safe.
  */
-public final class ShardingNode implements TransportHandler, ClusterFeatures, EntityGateway.Directory {
+public final class ShardingNode implements TransportHandler, WorkflowFeatures, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** How long an owner waits for a shard to quiesce before it abandons the hand-off. */

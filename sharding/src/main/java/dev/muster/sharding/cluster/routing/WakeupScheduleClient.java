@@ -116,7 +116,7 @@ final class WakeupScheduleClient {
     private ActorRef getOrStartActor() {
         if (scheduleActor == null) {
             scheduleActor = context.actorOf(
-                    WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits(), host.hasWorkflows()));
+                    WakeupScheduleActor.props(typeName, shard, host::wake, host.wakeupPermits(), host.hasProcesses()));
             context.watchWith(scheduleActor, Signal.ACTOR_TERMINATED);
         }
         return scheduleActor;

@@ -151,11 +151,6 @@ public final class EntityBehavior {
         }
     }
 
-    /** Returns the node's registry of stuck workflows. */
-    public StuckWorkflows stuckWorkflows() {
-        return environment().stuckWorkflows();
-    }
-
     public EntityEnvironment environment() {
         return Objects.requireNonNull(environment);
     }

@@ -2,12 +2,12 @@ package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.watch.EventHistory;
 import java.time.Instant;
-import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The services that an entity gets from its host, such as references to other entities and the clock. A node and the
@@ -24,11 +24,6 @@ public interface EntityEnvironment {
     /** Returns the wall-clock time. */
     Instant now();
 
-    /** Returns the registry of stuck workflows. */
-    default StuckWorkflows stuckWorkflows() {
-        return new StuckWorkflows();
-    }
-
     /** Returns the source of stored events for followers that are behind. */
     default EventHistory eventHistory() {
         return EventHistory.NONE;
@@ -40,20 +35,11 @@ public interface EntityEnvironment {
      */
     Object currentThread();
 
-    /**
-     * Passes the outcome of a workflow's call to an external service on to {@code receiver}. A simulation may delay it,
-     * or replace a success with a failure, as when a response is lost.
-     *
-     * @param step the name of the step that made the call
-     */
-    default void deliverCallOutcome(
-            EntityName workflow,
-            String step,
-            @Nullable Object value,
-            @Nullable Throwable failure,
-            BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
-        receiver.accept(value, failure);
-    }
+    /** Reports that an entity cannot start because this release cannot decode its stored state. */
+    default void onStateUnreadable(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {}
+
+    /** Reports that an entity whose stored data was unreadable has started. */
+    default void onReadableAgain(EntityName entity) {}
 
     /**
      * Reports that the entity's code has thrown or that the entity could not start, before it restarts. A node only

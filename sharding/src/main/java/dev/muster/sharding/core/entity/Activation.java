@@ -683,7 +683,8 @@ public final class Activation extends MailboxRunner implements Evictable, Entity
             Throwable failure = startOrBackOff(delivery.trace());
             if (failure == null) {
                 if (state == State.RECOVERING) {
-                    WorkflowWakeups.registerDuringRecovery(requireInstance(), delivery);
+                    WorkflowWakeups.registerDuringRecovery(
+                            requireInstance(), entities.typeContext().protocol(), delivery);
                 }
                 dispatch(delivery);
             } else {

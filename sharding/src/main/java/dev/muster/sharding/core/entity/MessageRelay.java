@@ -5,6 +5,7 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.MessageForwarder;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -47,9 +48,6 @@ final class MessageRelay {
     private static final long ERASURE_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
-
-    /** The internal entity type that sends messages on behalf of consumers. */
-    private static final String FORWARDER_TYPE = "muster-forwarder";
 
     private final Activation activation;
     private final EntityTypeContext typeContext;
@@ -282,7 +280,7 @@ final class MessageRelay {
     }
 
     boolean isForwarder() {
-        return typeContext.typeName().equals(FORWARDER_TYPE);
+        return MessageForwarder.class.isAssignableFrom(typeContext.protocol().entityClass());
     }
 
     /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */

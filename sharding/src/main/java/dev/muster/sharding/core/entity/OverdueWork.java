@@ -58,17 +58,15 @@ public final class OverdueWork implements Extension {
      * Enqueues a repair in the mailbox of the entity that has stored an item, whatever the item's age.
      *
      * @param key the item's {@linkplain OverdueItem#key key}
-     * @param isWorkflow whether the entity is a workflow, whose own messages and reminders must not be discarded
      * @return the command, or empty if this node has no such item
      */
-    public Optional<RepairCommand> submit(
-            EntityName entity, String key, RepairCommand.Action action, boolean isWorkflow) {
+    public Optional<RepairCommand> submit(EntityName entity, String key, RepairCommand.Action action) {
         for (ShardHost shard : shards) {
             OverdueItem item = key.equals(OverdueItem.START_KEY)
                     ? shard.unreadableEntities().find(entity.id())
                     : shard.deliveryProgress().failedAttempts().find(entity.id(), key);
             if (item != null && item.entity().equals(entity)) {
-                RepairCommand command = new RepairCommand(item, action, isWorkflow);
+                RepairCommand command = new RepairCommand(item, action);
                 if (item.isStart()) {
                     repairStart(shard, command);
                 } else {

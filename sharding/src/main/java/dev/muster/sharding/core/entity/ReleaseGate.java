@@ -1,13 +1,12 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,26 +18,15 @@ final class ReleaseGate {
     private ReleaseGate() {}
 
     /**
-     * Checks a workflow's state. An earlier version of Muster would ignore its flow instead of failing to read it, so
-     * comparing the value with that version's schema finds nothing.
+     * Checks that every release can continue from a state, if it is that of a process.
      *
      * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
-    static void checkWorkflowState(EntityTypeContext typeContext, Object state) {
-        if (state instanceof WorkflowState<?> workflow
-                && workflow.progress().isBetweenSteps()
-                && !typeContext.features().supportsOpenWorkflowSteps()) {
-            throw new ReleaseMismatchException(
-                    "an earlier version of Muster is running, and cannot continue a workflow whose next step is open: "
-                            + workflow.progress().trouble());
-        }
-        if (state instanceof WorkflowState<?> workflow && workflow.flow() != null) {
-            EntitySchema reader = typeContext.rollout().readerSchema();
-            if (!typeContext.features().supportsWorkflowGraphs()
-                    || (reader != null && !reader.supportsWorkflowGraphs())) {
-                throw new ReleaseMismatchException(
-                        "an earlier version of Muster is running or may be rolled back to, and cannot continue a workflow with loops, failure transitions, branches or children");
-            }
+    static void checkState(EntityTypeContext typeContext, Object state) {
+        if (state instanceof ProcessState process) {
+            typeContext
+                    .features()
+                    .checkProcessState(process, typeContext.rollout().readerSchema());
         }
     }
 

@@ -19,7 +19,6 @@ public final class RepairCommand {
 
     private final OverdueItem item;
     private final Action action;
-    private final boolean isWorkflow;
     /** Set by the entity when it starts the command, or by the caller when it gives up, whichever is first. */
     private final AtomicBoolean isClaimed = new AtomicBoolean();
 
@@ -48,10 +47,9 @@ public final class RepairCommand {
     /** The outcome of a command, with a text for the operator. */
     public record Result(Status status, String message) {}
 
-    RepairCommand(OverdueItem item, Action action, boolean isWorkflow) {
+    RepairCommand(OverdueItem item, Action action) {
         this.item = item;
         this.action = action;
-        this.isWorkflow = isWorkflow;
     }
 
     /** Blocks until the command has ended. If the entity has not started it within the timeout, it never will. */
@@ -74,10 +72,6 @@ public final class RepairCommand {
 
     Action action() {
         return action;
-    }
-
-    boolean isWorkflow() {
-        return isWorkflow;
     }
 
     boolean tryClaim() {

@@ -6,6 +6,7 @@ import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.entity.RepairCommand.Action;
+import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import java.util.List;
 import java.util.Objects;
@@ -19,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * receiver's inbox ignores that copy once it has handled a later message from the same sender.
  */
 final class RepairRunner {
-    private static final String WORKFLOW_REMINDER_PREFIX = "workflow: ";
-    private static final String WORKFLOW_REFUSAL =
-            "the workflow depends on it; use muster ctl workflows skip or muster ctl workflows undo";
     private static final String FORCE_HINT = "; pass --force to discard the message without running onRejected";
     private static final String MAY_BE_HANDLED =
             "; the receiver may already have handled it, or may still handle a copy that is in flight";
@@ -63,8 +61,9 @@ final class RepairRunner {
 
     private void discardMessage(
             EntityInstance instance, MessageRelay relay, RepairCommand command, OutgoingMessage message) {
-        if (command.isWorkflow()) {
-            command.refuse(WORKFLOW_REFUSAL);
+        ProcessType process = typeContext.protocol().process();
+        if (process != null) {
+            command.refuse(process.discardRefusal());
             return;
         }
         // The answer may have arrived while the command was queued.
@@ -108,10 +107,11 @@ final class RepairRunner {
                 () -> behavior.receiveRejection(message.tag(), request, RepairCommand.DISCARD_REASON));
     }
 
-    private static void discardReminder(
+    private void discardReminder(
             EntityInstance instance, MessageRelay relay, RepairCommand command, Reminder reminder) {
-        if (command.isWorkflow() && belongsToWorkflow(reminder)) {
-            command.refuse(WORKFLOW_REFUSAL);
+        ProcessType process = typeContext.protocol().process();
+        if (process != null && belongsTo(process, reminder)) {
+            command.refuse(process.discardRefusal());
             return;
         }
         if (reminder.recurrence().isEmpty() || command.action() == Action.REMOVE) {
@@ -124,10 +124,10 @@ final class RepairRunner {
         write(instance, command, null);
     }
 
-    private static boolean belongsToWorkflow(Reminder reminder) {
+    private static boolean belongsTo(ProcessType process, Reminder reminder) {
         DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(reminder);
         return deferred == null
-                ? reminder.name().startsWith(WORKFLOW_REMINDER_PREFIX)
+                ? process.ownsReminder(reminder.name())
                 : !deferred.message().tag().isEmpty();
     }
 

@@ -49,8 +49,8 @@ public final class ShardHost {
         this.ownerActor = ownerActor;
     }
 
-    public boolean hasWorkflows() {
-        return !entities.typeContext().protocol().steps().isEmpty();
+    public boolean hasProcesses() {
+        return entities.typeContext().protocol().process() != null;
     }
 
     /** Returns the semaphore that limits concurrent wake-ups of this entity type on the node. */

@@ -1,10 +1,8 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.storage.UnreadableData;
 import dev.muster.sharding.foundation.request.EntityName;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -17,9 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnreadableEntities {
     private static final int MAX_ENTRIES = 100;
-
-    /** A workflow that has due work renews its entry much sooner, because its wake-up is repeated. */
-    private static final Duration STUCK_ENTRY_TTL = Duration.ofHours(2);
 
     private final EntityTypeContext typeContext;
     private final Map<String, OverdueItem> items = new ConcurrentHashMap<>();
@@ -39,16 +34,15 @@ final class UnreadableEntities {
         long sinceMillis = previous == null ? environment.now().toEpochMilli() : previous.sinceMillis();
         int attempts = previous == null ? 1 : previous.attempts() + 1;
         items.put(entityId, new OverdueItem(entity, null, null, sinceMillis, "", attempts, 0, false, data.reason()));
-        WorkflowStatus status = data.workflowStatus();
-        if (status != null) {
-            environment.stuckWorkflows().add(entity, status, environment.now(), STUCK_ENTRY_TTL);
+        if (data.state() != null) {
+            environment.onStateUnreadable(typeContext.protocol(), entity, data.state(), data.reason());
         }
     }
 
     void onRecovered(String entityId) {
         OverdueItem item = items.remove(entityId);
         if (item != null) {
-            typeContext.environment().stuckWorkflows().remove(item.entity());
+            typeContext.environment().onReadableAgain(item.entity());
         }
     }
 

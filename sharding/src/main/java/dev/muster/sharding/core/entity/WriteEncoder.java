@@ -47,7 +47,7 @@ final class WriteEncoder {
                     events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, toApply));
         }
         if (effect instanceof BehaviorOutput.Save save) {
-            ReleaseGate.checkWorkflowState(typeContext, save.state());
+            ReleaseGate.checkState(typeContext, save.state());
             Object state = rollout.roundTripState(protocol, save.state());
             if (!state.equals(save.state())) {
                 behavior.replacePendingState(state);

@@ -192,7 +192,7 @@ final class StateStorage implements EntityStorage {
             }
             decodeInto(instance, stored);
         } catch (Throwable thrown) { // Constructors and upcasts are user code.
-            unreadableData = UnreadableData.ofState(type.protocol(), value, thrown);
+            unreadableData = UnreadableData.ofState(value, thrown);
             throw thrown;
         }
     }

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +56,9 @@ public final class TypeCodec {
                 "the reply to " + WireNames.displayName(request));
     }
 
-    /** Creates a codec for the plan of a workflow class. */
-    public static TypeCodec ofPlan(Class<?> workflowClass) {
-        return new TypeCodec(
-                WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1],
-                "the plan of " + WireNames.displayName(workflowClass));
+    /** Creates a codec for a generic type; {@code description} identifies its values in error messages. */
+    public static TypeCodec of(JavaType type, String description) {
+        return new TypeCodec(type, description);
     }
 
     /**

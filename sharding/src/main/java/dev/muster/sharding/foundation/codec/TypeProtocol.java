@@ -4,11 +4,10 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.RequestTypes.RequestType;
 import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
 import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.sharding.spi.StoresState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +40,7 @@ public final class TypeProtocol {
     private final boolean isDurable;
     private final boolean isEventSourced;
     private final @Nullable SnapshotSchema snapshotSchema;
-    private final List<String> steps;
+    private final @Nullable ProcessType process;
 
     /**
      * Validates and describes an entity type.
@@ -52,13 +51,16 @@ public final class TypeProtocol {
      *     serialized, or a version that may be stored cannot be read
      */
     public TypeProtocol(Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts) {
-        this(entityClass, handledRequests, upcasts, List.of());
+        this(entityClass, handledRequests, upcasts, null);
     }
 
-    /** Validates and describes an entity type that may be a workflow with the given step names. */
+    /** Validates and describes an entity type that may be a process. */
     public TypeProtocol(
-            Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts, List<String> steps) {
-        this.steps = List.copyOf(steps);
+            Class<?> entityClass,
+            Set<Class<?>> handledRequests,
+            UpcastRegistry upcasts,
+            @Nullable ProcessType process) {
+        this.process = process;
         this.name = WireNames.nameOf(entityClass);
         this.events = new VersionedCodec(name, "event");
         this.states = new VersionedCodec(name, "state");
@@ -71,9 +73,8 @@ public final class TypeProtocol {
         upcasts.requestDowncasts().forEach(requests::addDowncast);
         this.isDurable = isDurable(entityClass);
         this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entityClass);
-        if (Workflow.class.isAssignableFrom(entityClass)) {
-            JavaType plan = WireCodec.typeFactory().constructType(entityClass).findTypeParameters(Workflow.class)[1];
-            addState(WireCodec.typeFactory().constructParametricType(WorkflowState.class, plan), describer);
+        if (process != null) {
+            addState(process.stateType(), describer);
         } else if (isDurable) {
             addState(resolveStateType(DurableEntity.class, entityClass), describer);
         } else if (isEventSourced) {
@@ -108,11 +109,26 @@ public final class TypeProtocol {
     }
 
     /**
-     * Returns the step names of a workflow. They are not part of the protocol lines, because members with different
+     * Returns the step names of a process. They are not part of the protocol lines, because members with different
      * steps can still communicate.
      */
     public List<String> steps() {
-        return steps;
+        return process == null ? List.of() : process.steps();
+    }
+
+    /** Returns null unless the entities are processes. */
+    public @Nullable ProcessType process() {
+        return process;
+    }
+
+    /** Returns whether a request, which may still be encoded, starts a process of this type. */
+    public boolean startsProcess(Object request) {
+        return process != null
+                && process.startRequestName()
+                        .equals(
+                                request instanceof EncodedValue encoded
+                                        ? encoded.name()
+                                        : WireNames.nameOf(request.getClass()));
     }
 
     /** Returns the protocol lines, one for each type, in sorted order. */
@@ -201,7 +217,7 @@ public final class TypeProtocol {
     }
 
     private static boolean isDurable(Class<?> entityClass) {
-        return DurableEntity.class.isAssignableFrom(entityClass) || Workflow.class.isAssignableFrom(entityClass);
+        return entityClass.isAnnotationPresent(StoresState.class);
     }
 
     /** Encodes a request so that equal requests have equal bytes. See {@link CanonicalEncoding}. */

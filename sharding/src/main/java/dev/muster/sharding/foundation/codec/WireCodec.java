@@ -75,7 +75,7 @@ public final class WireCodec {
         codec.decodeStrict(codec.encode(new WarmUpSample(0, "", List.of())));
     }
 
-    static TypeFactory typeFactory() {
+    public static TypeFactory typeFactory() {
         return MAPPER.getTypeFactory();
     }
 

@@ -66,7 +66,7 @@ public final class JsonCodec {
     private final ValueShape shape;
     private final KotlinInitBlocks initBlocks;
 
-    JsonCodec(TypeCodec codec) {
+    public JsonCodec(TypeCodec codec) {
         this.codec = codec;
         this.shape = codec.buildShape();
         this.initBlocks = new KotlinInitBlocks(codec);
@@ -77,17 +77,17 @@ public final class JsonCodec {
         return Objects.requireNonNull(EXAMPLES.get(text.type().getSimpleName()));
     }
 
-    ValueShape shape() {
+    public ValueShape shape() {
         return shape;
     }
 
     /** Encodes a value as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
-    byte[] write(@Nullable Object value, boolean omitsNulls) {
+    public byte[] write(@Nullable Object value, boolean omitsNulls) {
         return CborToJson.convert(shape, codec.encode(value), omitsNulls);
     }
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */
-    Object readStrictly(byte[] json) {
+    public Object readStrictly(byte[] json) {
         Object value = decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true));
         if (value == null) {
             throw new InvalidJsonException(JsonPath.ROOT, "must not be null");
@@ -101,8 +101,7 @@ public final class JsonCodec {
     }
 
     /** Decodes a reply, which may have unknown or missing components because it may come from another release. */
-    @Nullable
-    Object readLeniently(byte[] json) {
+    public @Nullable Object readLeniently(byte[] json) {
         return decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REPLY_DEPTH), false));
     }
 
@@ -118,7 +117,7 @@ public final class JsonCodec {
     }
 
     /** Only the message of an {@link IllegalArgumentException} is meant for the caller; others may reveal internals. */
-    static InvalidJsonException invalidValue(Throwable thrown) {
+    public static InvalidJsonException invalidValue(Throwable thrown) {
         Throwable cause =
                 thrown instanceof UnserializableMessage && thrown.getCause() != null ? thrown.getCause() : thrown;
         JsonPath path = JsonPath.ROOT;

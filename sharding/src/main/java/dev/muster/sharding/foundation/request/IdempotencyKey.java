@@ -3,7 +3,6 @@ package dev.muster.sharding.foundation.request;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.codec.WireNames;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 public record IdempotencyKey(
         String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
     public static final int MAX_LENGTH = 200;
-
-    private static final String WORKFLOW_START = "Workflow.Start";
 
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
@@ -37,13 +34,11 @@ public record IdempotencyKey(
     }
 
     /**
-     * Returns the key with which to send a request. {@code once} ignores contents, except that a workflow must reject a
+     * Returns the key with which to send a request. {@code once} ignores contents, except that a process must reject a
      * start with another plan.
      */
     public IdempotencyKey forRequest(TypeProtocol protocol, Object request) {
-        if (fingerprint != null
-                || protocol.steps().isEmpty()
-                || !WORKFLOW_START.equals(WireNames.nameOf(request.getClass()))) {
+        if (fingerprint != null || !protocol.startsProcess(request)) {
             return this;
         }
         EncodedValue start = protocol.encodeRequestCanonically(request);

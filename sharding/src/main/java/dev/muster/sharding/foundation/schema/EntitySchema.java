@@ -317,15 +317,12 @@ public final class EntitySchema {
         return current == null ? legacyRequests.get(name) : current;
     }
 
-    /**
-     * Returns whether this workflow type was built with a version of Muster that stores loops, branches and children.
-     */
-    public boolean supportsWorkflowGraphs() {
-        return records.containsKey("Workflow.Flow");
+    public boolean hasRecord(String name) {
+        return records.containsKey(name);
     }
 
-    public boolean isWorkflow() {
-        return requests.containsKey("Workflow.Start");
+    public boolean hasRequest(String name) {
+        return requests.containsKey(name);
     }
 
     /** Returns the components of the events that this release writes, by stored name. */

@@ -31,13 +31,11 @@ public final class SchemaComparison {
 
     private static final String REQUEST_REMEDY = "give the new request a name of its own";
 
-    /** The built-in requests that contain a workflow's plan only as its state or its start request does. */
-    private static final Set<String> PLAN_COPIES = Set.of("Workflow.AwaitResult", "Workflow.StartChild");
-
     private final EntitySchema writer;
     private final EntitySchema reader;
     private final Predicate<String> isExplicitName;
     private final List<DataRisk> findings = new ArrayList<>();
+    private final Set<String> skippedRequests = new HashSet<>();
     private final Set<String> visitedTypePairs = new HashSet<>();
 
     /** The components that the records in the current value have lost or gained. */
@@ -72,6 +70,12 @@ public final class SchemaComparison {
         this.reader = reader;
         this.readerTypes = reader;
         this.isExplicitName = isExplicitName;
+    }
+
+    /** Leaves requests out of {@link #compareRequests} and {@link #compareReplies}, and returns this comparison. */
+    public SchemaComparison skipRequests(Set<String> names) {
+        skippedRequests.addAll(names);
+        return this;
     }
 
     /**
@@ -263,7 +267,7 @@ public final class SchemaComparison {
         for (String name : writer.readableRequestNames()) {
             EntitySchema.RequestSchema written = writer.findReadableRequest(name);
             EntitySchema.RequestSchema read = reader.findReadableRequest(name);
-            if (written != null && read != null && !PLAN_COPIES.contains(name)) {
+            if (written != null && read != null && !skippedRequests.contains(name)) {
                 comparator.compare(name, written, read);
             }
         }

@@ -13,11 +13,9 @@ import dev.muster.sharding.cluster.routing.EntityGateway;
 import dev.muster.sharding.cluster.routing.ShardedRef;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.behavior.StuckWorkflows;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.ReplyRetentionReader;
 import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.core.entity.OverdueWork;
@@ -35,6 +33,9 @@ import dev.muster.sharding.foundation.threads.EntityExecutor;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.RunningEntity;
 import dev.muster.sharding.foundation.watch.EventHistory;
+import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ import scala.concurrent.ExecutionContext;
  * its own, which hosts no entities and never crashes. Not thread safe.
  */
 public final class SimulatedNode
-        implements EntityEnvironment, EntityExecutor, EntityGateway.Directory, ClusterFeatures {
+        implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, WorkflowFeatures {
     /** The index of the test's node. */
     static final int TEST_INDEX = -1;
 

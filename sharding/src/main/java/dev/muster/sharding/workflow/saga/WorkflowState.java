@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow.saga;
 
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.core.behavior.ProcessState;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -26,7 +27,8 @@ public record WorkflowState<P>(
         SagaProgress progress,
         @Nullable FlowState flow,
         @Nullable SagaHistory history,
-        @Nullable Decisions decisions) {
+        @Nullable Decisions decisions)
+        implements ProcessState {
     public static <P> WorkflowState<P> notStarted() {
         return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null);
     }
@@ -60,6 +62,31 @@ public record WorkflowState<P>(
         return activities().anyMatch(run -> run.phase() == SagaPhase.UNDOING);
     }
 
+    @Override
+    public boolean isFinished() {
+        return progress.isFinished();
+    }
+
+    @Override
+    public boolean allowsPatches() {
+        return flow != null;
+    }
+
+    @Override
+    public int branchCount() {
+        FanOutState fanOut = activeFanOut();
+        return fanOut == null ? 0 : fanOut.keys().size();
+    }
+
+    @Override
+    public boolean hasSameStatusAs(ProcessState other) {
+        return other instanceof WorkflowState<?> workflow
+                && progress.phase() == workflow.progress.phase()
+                && progress.isStuck() == workflow.progress.isStuck()
+                && progress.step().equals(workflow.progress.step());
+    }
+
+    @Override
     public boolean isAwaitingCall() {
         return activities().anyMatch(run -> run.awaited() == AwaitedInput.CALL);
     }

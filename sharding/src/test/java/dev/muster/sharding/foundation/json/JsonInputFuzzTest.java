@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.RequestJson;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

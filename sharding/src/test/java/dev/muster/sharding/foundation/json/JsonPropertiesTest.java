@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import dev.muster.sharding.foundation.schema.ValueShape.Scalar;
 import java.lang.reflect.Array;

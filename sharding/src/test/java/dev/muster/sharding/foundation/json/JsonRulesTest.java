@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.Everything.Box;
 import dev.muster.sharding.foundation.json.Everything.Shape;
 import dev.muster.sharding.foundation.json.Everything.Tree;

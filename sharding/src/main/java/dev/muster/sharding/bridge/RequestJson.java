@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.json;
+package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
@@ -7,8 +7,11 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.json.InvalidJsonException;
+import dev.muster.sharding.foundation.json.JsonCodec;
 import dev.muster.sharding.foundation.schema.ValueShape;
-import java.lang.reflect.Method;
+import dev.muster.sharding.spi.WorkflowStart;
+import dev.muster.sharding.workflow.WorkflowType;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,7 @@ public final class RequestJson {
                 version.getEnclosingClass() == Workflow.class ? wireName.substring(WORKFLOW_PREFIX.length()) : wireName;
         this.requestClass = version;
         this.body = new JsonCodec(
-                version == WORKFLOW_START ? TypeCodec.ofPlan(entityClass) : TypeCodec.ofRequest(entityClass, version));
+                version == WORKFLOW_START ? planCodecOf(entityClass) : TypeCodec.ofRequest(entityClass, version));
         this.reply = new JsonCodec(TypeCodec.ofReply(entityClass, handled));
         this.handledCodec = TypeCodec.ofRequest(entityClass, handled);
         this.upcast = upcast;
@@ -61,6 +64,11 @@ public final class RequestJson {
                 .map(version -> new RequestJson(
                         entityClass, version, request, version == request ? null : upcastOf(protocol, version)))
                 .toList();
+    }
+
+    private static TypeCodec planCodecOf(Class<?> workflowClass) {
+        return TypeCodec.of(
+                WorkflowType.planTypeOf(workflowClass), "the plan of " + WireNames.displayName(workflowClass));
     }
 
     private static UnaryOperator<Object> upcastOf(TypeProtocol protocol, Class<?> legacy) {
@@ -142,16 +150,7 @@ public final class RequestJson {
 
     /** Returns the plan if the request starts a workflow, and otherwise the request itself. */
     public static Object bodyOf(Request<?, ?> request) {
-        if (request.getClass() != WORKFLOW_START) {
-            return request;
-        }
-        try {
-            Method plan = WORKFLOW_START.getDeclaredMethod("plan");
-            plan.setAccessible(true);
-            return plan.invoke(request);
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("failed to read the plan of a start request", e);
-        }
+        return request instanceof WorkflowStart<?> start ? start.plan() : request;
     }
 
     /** Encodes a reply as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */

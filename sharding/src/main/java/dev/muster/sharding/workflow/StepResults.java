@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.behavior;
+package dev.muster.sharding.workflow;
 
 import java.lang.ref.SoftReference;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.behavior;
+package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.foundation.request.EntityName;

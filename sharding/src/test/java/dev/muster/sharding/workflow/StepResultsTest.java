@@ -1,8 +1,8 @@
-package dev.muster.sharding.core.behavior;
+package dev.muster.sharding.workflow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.core.behavior.StepResults.Result;
+import dev.muster.sharding.workflow.StepResults.Result;
 import org.junit.jupiter.api.Test;
 
 class StepResultsTest {

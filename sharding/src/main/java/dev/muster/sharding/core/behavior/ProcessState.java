@@ -1,0 +1,20 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.foundation.codec.ProcessType;
+
+/** The facts about the state of a {@linkplain ProcessType process} that storage and the wake-up schedule use. */
+public interface ProcessState {
+    boolean isFinished();
+
+    /** Returns whether a call is in progress, which a recovered process has to repeat. */
+    boolean isAwaitingCall();
+
+    /** Returns whether this state is stored only when all members can read patches. */
+    boolean allowsPatches();
+
+    /** Returns the number of branches of the current step, each of which causes writes. */
+    int branchCount();
+
+    /** Returns whether listings show the same status for both states. */
+    boolean hasSameStatusAs(ProcessState other);
+}

@@ -1,0 +1,25 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import java.util.List;
+
+/**
+ * What an entity type declares if its entities work through steps on their own. The lower layers call such an entity a
+ * process, and the workflow layer implements this interface. Immutable.
+ */
+public interface ProcessType {
+    /** Returns the type of the stored state. */
+    JavaType stateType();
+
+    /** Returns the names of the steps, in declaration order. */
+    List<String> steps();
+
+    /** Returns the wire name of the request that starts a process. */
+    String startRequestName();
+
+    /** Returns whether the process has set a reminder for its own use. */
+    boolean ownsReminder(String name);
+
+    /** Returns the reason why an operator must not discard the process's own messages and reminders. */
+    String discardRefusal();
+}

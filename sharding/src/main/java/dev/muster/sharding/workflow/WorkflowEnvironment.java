@@ -1,0 +1,46 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The services that workflows need from their host, in addition to those of every entity. */
+public interface WorkflowEnvironment extends EntityEnvironment {
+    /** Returns the environment of a workflow. Every host that can run workflows implements this interface. */
+    static WorkflowEnvironment of(EntityBehavior workflow) {
+        return (WorkflowEnvironment) workflow.environment();
+    }
+
+    /** Returns the node's registry of stuck workflows. */
+    StuckWorkflows stuckWorkflows();
+
+    /**
+     * Passes the outcome of a workflow's call to an external service on to {@code receiver}. A simulation may delay it,
+     * or replace a success with a failure, as when a response is lost.
+     *
+     * @param step the name of the step that made the call
+     */
+    default void deliverCallOutcome(
+            EntityName workflow,
+            String step,
+            @Nullable Object value,
+            @Nullable Throwable failure,
+            BiConsumer<@Nullable Object, @Nullable Throwable> receiver) {
+        receiver.accept(value, failure);
+    }
+
+    @Override
+    default void onStateUnreadable(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {
+        UnreadableWorkflows.findStatus(protocol, state, reason)
+                .ifPresent(status -> stuckWorkflows().add(entity, status, now(), UnreadableWorkflows.STUCK_ENTRY_TTL));
+    }
+
+    @Override
+    default void onReadableAgain(EntityName entity) {
+        stuckWorkflows().remove(entity);
+    }
+}

@@ -1,0 +1,54 @@
+package dev.muster.sharding.workflow;
+
+import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.foundation.codec.ProcessType;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.List;
+import java.util.Set;
+
+/** Describes a workflow class to the codec and the entity core, and recognizes workflows in stored schemas. */
+public record WorkflowType(Class<?> workflowClass, List<String> steps) implements ProcessType {
+    /** The built-in requests that contain the plan only as the state or the start request does. */
+    public static final Set<String> PLAN_COPIES = Set.of("Workflow.AwaitResult", "Workflow.StartChild");
+
+    /** Begins the name of each reminder that a workflow sets for its own use. */
+    static final String REMINDER_PREFIX = "workflow: ";
+
+    private static final String START_REQUEST = "Workflow.Start";
+
+    public static JavaType planTypeOf(Class<?> workflowClass) {
+        return WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1];
+    }
+
+    public static boolean isWorkflow(EntitySchema schema) {
+        return schema.hasRequest(START_REQUEST);
+    }
+
+    /** Returns whether a schema is from a version of Muster that stores loops, branches and children. */
+    static boolean supportsGraphs(EntitySchema schema) {
+        return schema.hasRecord("Workflow.Flow");
+    }
+
+    @Override
+    public JavaType stateType() {
+        return WireCodec.typeFactory().constructParametricType(WorkflowState.class, planTypeOf(workflowClass));
+    }
+
+    @Override
+    public String startRequestName() {
+        return START_REQUEST;
+    }
+
+    @Override
+    public boolean ownsReminder(String name) {
+        return name.startsWith(REMINDER_PREFIX);
+    }
+
+    @Override
+    public String discardRefusal() {
+        return "the workflow depends on it; use muster ctl workflows skip or muster ctl workflows undo";
+    }
+}
