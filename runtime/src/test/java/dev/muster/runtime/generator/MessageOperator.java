@@ -84,9 +84,8 @@ final class MessageOperator {
 
     private RepairCommand.Status submit(SimulatedNode node, OverdueItem item, RepairCommand.Action action) {
         model.cluster().trace().addNote("operator", () -> action + " " + item);
-        RepairCommand command = node.overdueWork()
-                .submit(item.entity(), item.key(), action, false)
-                .orElseThrow();
+        RepairCommand command =
+                node.overdueWork().submit(item.entity(), item.key(), action).orElseThrow();
         model.cluster().scheduler().advance(Duration.ofSeconds(1));
         return command.await(Duration.ZERO).status();
     }

@@ -115,7 +115,7 @@ record Operator(ApplicationKit app, SimulatedCluster cluster, Ledger ledger, Dic
             overdue.list(Duration.ZERO, app.now().toEpochMilli()).stream()
                     .sorted(Comparator.comparing(item -> item.entity() + item.key()))
                     .forEach(item -> {
-                        overdue.submit(item.entity(), item.key(), RepairCommand.Action.REMOVE, true);
+                        overdue.submit(item.entity(), item.key(), RepairCommand.Action.REMOVE);
                         ledger.count(GraphPath.OPERATOR_TRIED_TO_DISCARD);
                     });
         });
