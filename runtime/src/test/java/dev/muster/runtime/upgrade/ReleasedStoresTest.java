@@ -1,0 +1,245 @@
+package dev.muster.runtime.upgrade;
+
+import static dev.muster.runtime.upgrade.StoreContent.PATIENCE;
+import static dev.muster.runtime.upgrade.StoreContent.ask;
+import static dev.muster.runtime.upgrade.WorkContent.awaitLines;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.persistence.EventOffset;
+import dev.muster.postgresql.PostgresqlServer;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.upgrade.EntityContent.Ledger;
+import dev.muster.runtime.upgrade.EntityContent.Profile;
+import dev.muster.runtime.upgrade.GraphContent.Payroll;
+import dev.muster.runtime.upgrade.WorkContent.Booking;
+import dev.muster.runtime.upgrade.WorkContent.Notebook;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The current version opens a copy of each released store, finds all of its data, and finishes the work that was in
+ * flight. The tests of one store share a node, and each uses entities of its own.
+ */
+@Tag("real-time")
+class ReleasedStoresTest {
+    @Nested
+    class SqliteOf9d59e53 extends WithEntities {
+        @Override
+        void useStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("9d59e53-sqlite.zip", directory));
+        }
+    }
+
+    @Nested
+    class SqliteOfFa4e619f extends WithWork {
+        @Override
+        void useStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("fa4e619f-sqlite.zip", directory));
+        }
+    }
+
+    @Nested
+    class SqliteOf1e402c5a extends WithGraphs {
+        @Override
+        void useStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("1e402c5a-sqlite.zip", directory));
+        }
+    }
+
+    @Nested
+    class PostgresqlOf1e402c5a extends WithGraphs {
+        @Override
+        void useStore(Node.Builder builder, Path directory) throws IOException {
+            PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+            Path dump = directory.resolve("store.dump");
+            try (InputStream resource = ReleasedStoresTest.class.getResourceAsStream("1e402c5a-postgresql.dump")) {
+                Files.copy(resource, dump);
+            }
+            builder.postgresql(PostgresqlServer.shared().restore(dump, StoreWriter.CLUSTER_NAME));
+        }
+    }
+
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    abstract static class WithEntities {
+        final EntityContent entities = new EntityContent();
+        Node node;
+
+        abstract void useStore(Node.Builder builder, Path directory) throws IOException;
+
+        void register(Node.Builder builder) {
+            entities.register(builder);
+        }
+
+        @BeforeAll
+        void start(@TempDir Path directory) throws IOException {
+            Node.Builder builder = Node.named(StoreWriter.CLUSTER_NAME);
+            useStore(builder, directory);
+            register(builder);
+            node = builder.start();
+        }
+
+        @AfterAll
+        void stop() {
+            if (node != null) {
+                node.close();
+            }
+        }
+
+        @Test
+        void an_entity_recovers_from_its_snapshot_and_the_later_events() {
+            assertThat(ask(node, Ledger.class, "main", new Ledger.Add(1000))).isEqualTo(1325);
+
+            assertThat(entities.appliedEvents)
+                    .as("five events after the snapshot, and the new one")
+                    .hasValue(6);
+        }
+
+        @Test
+        void the_event_stream_has_every_event_in_order() {
+            var amounts = node.eventsOf(Ledger.class)
+                    .after(EventOffset.START)
+                    .filter(event -> event.entityId().equals("main"))
+                    .map(event -> event.event().amount())
+                    .take(EntityContent.AMOUNTS.size())
+                    .runWith(Sink.seq(), node.system());
+
+            assertThat(amounts).succeedsWithin(PATIENCE).isEqualTo(EntityContent.AMOUNTS);
+        }
+
+        @Test
+        void a_durable_state_is_read_and_replaced() {
+            Profile.Replace replace = new Profile.Replace(new Profile.Details("new", List.of()));
+
+            assertThat(ask(node, Profile.class, "zoë/1", replace)).isEqualTo(EntityContent.DETAILS);
+        }
+
+        @Test
+        void remembered_entities_start_without_a_request() {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(entities.activeBeacons).hasSameElementsAs(EntityContent.BEACONS));
+        }
+    }
+
+    /** These tests read the receivers first, because a request would wake a sender that the upgrade has stranded. */
+    abstract static class WithWork extends WithEntities {
+        final WorkContent work = new WorkContent(true);
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            work.register(builder);
+        }
+
+        @Test
+        void a_repeated_request_gets_its_stored_reply() {
+            assertThat(WorkContent.writeOnce(node, "first")).isEqualTo(1);
+
+            awaitLines(node, "keyed", "first", "second");
+        }
+
+        @Test
+        void pending_messages_arrive_once_and_the_sender_continues_its_sequence() {
+            awaitLines(node, "receiver", "1", "2", "3");
+
+            WorkContent.send(node, new Notebook.Write("4", false));
+
+            awaitLines(node, "receiver", "1", "2", "3", "4");
+        }
+
+        @Test
+        void a_reminder_fires() {
+            awaitLines(node, "reminded", "due");
+        }
+
+        @Test
+        void a_workflow_repeats_its_unfinished_call_and_uses_its_stored_signal() {
+            awaitLines(node, "calling", "reserve", "finish");
+        }
+
+        @Test
+        void a_waiting_workflow_continues_after_its_signal() {
+            ask(node, Booking.class, "waiting", new Booking.Approve());
+
+            awaitLines(node, "waiting", "reserve", "finish");
+        }
+
+        @Test
+        void a_paused_consumer_resumes_at_its_offset() {
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> node.consumer("audit")
+                            .status()
+                            .toCompletableFuture()
+                            .join()
+                            .isPaused());
+
+            node.consumer("audit").resume().toCompletableFuture().join();
+
+            await().atMost(PATIENCE).until(() -> work.consumedAmounts.contains(2L));
+            assertThat(work.consumedAmounts).containsExactly(2L);
+        }
+
+        @Test
+        void a_durable_key_has_its_value() {
+            assertThat(node.counters().get("kept/visits").value()).isEqualTo(1);
+        }
+    }
+
+    abstract static class WithGraphs extends WithWork {
+        final GraphContent graphs = new GraphContent(true);
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            graphs.register(builder);
+        }
+
+        @Test
+        void a_fan_out_continues_from_its_patch_log() {
+            await().atMost(PATIENCE).until(() -> !graphs.calledItems.isEmpty());
+
+            assertThat(ask(node, Payroll.class, "may", Payroll.awaitResult())
+                            .plan()
+                            .paid())
+                    .isEqualTo(210);
+            assertThat(graphs.calledItems)
+                    .isEqualTo(GraphContent.ITEMS.stream()
+                            .filter(item -> item >= GraphContent.GATED_ITEM)
+                            .toList());
+        }
+
+        @Test
+        void a_key_stays_bound_to_the_fingerprint_of_its_request() throws IOException, InterruptedException {
+            assertThat(GraphContent.addWithKey(node, 8).statusCode()).isEqualTo(422);
+            assertThat(GraphContent.addWithKey(node, 7).body()).isEqualTo("7");
+        }
+    }
+
+    private static Path unzip(String resource, Path directory) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(ReleasedStoresTest.class.getResourceAsStream(resource))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (!entry.isDirectory()) {
+                    Path file = directory.resolve(entry.getName());
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
+            }
+        }
+        return directory;
+    }
+}

@@ -1,0 +1,23 @@
+package dev.muster.runtime.upgrade;
+
+import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Request;
+import java.time.Duration;
+
+/** One part of the application whose data is in the released stores. */
+interface StoreContent {
+    Duration PATIENCE = Duration.ofMinutes(1);
+
+    void register(Node.Builder builder);
+
+    /** Returns when the data is stored. */
+    void write(Node node) throws Exception;
+
+    static <E extends Entity<E>, R> R ask(Node node, Class<E> type, String id, Request<E, R> request) {
+        return node.entity(type, id)
+                .ask(request, PATIENCE)
+                .toCompletableFuture()
+                .join();
+    }
+}

@@ -1,0 +1,50 @@
+package dev.muster.runtime.upgrade;
+
+import dev.muster.postgresql.PostgresqlServer;
+import dev.muster.runtime.Node;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+
+/**
+ * Writes a store with whichever Muster is on the class path. The arguments are the commit of that Muster, {@code sqlite}
+ * or {@code postgresql}, and the data directory or the dump file to create.
+ */
+final class StoreWriter {
+    static final String CLUSTER_NAME = "released";
+
+    private StoreWriter() {}
+
+    public static void main(String[] arguments) throws Exception {
+        List<StoreContent> contents = contentsOf(arguments[0]);
+        Path target = Path.of(arguments[2]);
+        if (arguments[1].equals("sqlite")) {
+            write(Node.named(CLUSTER_NAME).data(target), contents);
+        } else {
+            try (PostgresqlServer server = PostgresqlServer.start()) {
+                server.execute("CREATE DATABASE " + CLUSTER_NAME);
+                write(Node.named(CLUSTER_NAME).postgresql(server.url(CLUSTER_NAME)), contents);
+                Files.copy(server.dump(CLUSTER_NAME), target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
+    private static List<StoreContent> contentsOf(String commit) {
+        return switch (commit) {
+            case "9d59e53" -> List.of(new EntityContent());
+            case "fa4e619f" -> List.of(new EntityContent(), new WorkContent(false));
+            case "1e402c5a" -> List.of(new EntityContent(), new WorkContent(false), new GraphContent(false));
+            default -> throw new IllegalArgumentException("commit must be a released one, was " + commit);
+        };
+    }
+
+    private static void write(Node.Builder builder, List<StoreContent> contents) throws Exception {
+        contents.forEach(content -> content.register(builder));
+        try (Node node = builder.start()) {
+            for (StoreContent content : contents) {
+                content.write(node);
+            }
+        }
+    }
+}
