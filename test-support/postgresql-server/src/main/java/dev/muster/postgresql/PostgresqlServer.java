@@ -3,6 +3,8 @@ package dev.muster.postgresql;
 import static dev.muster.postgresql.ServerProcess.HOST;
 import static java.util.stream.Collectors.joining;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -300,8 +302,14 @@ public final class PostgresqlServer implements AutoCloseable {
         String quoted = '"' + database.replace("\"", "\"\"") + '"';
         execute("DROP DATABASE IF EXISTS " + quoted + " WITH (FORCE)");
         execute("CREATE DATABASE " + quoted);
-        String file = dump.toAbsolutePath().toString();
-        runClient(directory, "pg_restore", "--single-transaction", "--dbname=" + database, file);
+        // Under root, pg_restore runs as another user, who may be unable to enter the directory of the dump.
+        Path copy = directory.resolve(UUID.randomUUID() + ".dump");
+        try {
+            Files.write(copy, Files.readAllBytes(dump));
+        } catch (IOException e) {
+            throw new UncheckedIOException("Failed to copy " + dump + " to " + copy, e);
+        }
+        runClient(directory, "pg_restore", "--single-transaction", "--dbname=" + database, copy.toString());
         return url(database);
     }
 
