@@ -46,7 +46,7 @@ public final class AskTimeout extends EntityException {
 
     /** Creates an exception whose message describes the given details. */
     public AskTimeout(Circumstances circumstances) {
-        super(circumstances.toMessage());
+        super(FailureReason.TIMEOUT, RequestOutcome.UNKNOWN, circumstances.toMessage());
         this.circumstances = circumstances;
     }
 

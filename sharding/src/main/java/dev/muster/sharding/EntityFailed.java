@@ -12,7 +12,7 @@ public final class EntityFailed extends EntityException {
 
     /** Creates an exception with the given detail message. */
     public EntityFailed(String message) {
-        super(message);
+        super(FailureReason.ENTITY_FAILED, RequestOutcome.UNKNOWN, message);
     }
 
     /**
@@ -20,6 +20,10 @@ public final class EntityFailed extends EntityException {
      * the failure occurred.
      */
     public EntityFailed(String message, Throwable cause) {
-        super(message, cause);
+        super(FailureReason.ENTITY_FAILED, RequestOutcome.UNKNOWN, message, cause);
+    }
+
+    EntityFailed(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
     }
 }

@@ -1,13 +1,15 @@
 package dev.muster.sharding;
 
 /**
- * Indicates that the node that received a request could not run it. The request had no effect, so it is always safe to
- * retry, and a retry goes to the current owner. The possible causes are:
+ * Indicates that the node that received a request could not run it. A retry goes to the current owner. The request had
+ * no effect, unless its handler had {@linkplain Entity#replyLater deferred the reply}, in which case {@link #outcome()}
+ * is unknown. The possible causes are:
  *
  * <ul>
  *   <li>The entity's shard was moving to another node.
  *   <li>The node had no node lease, because too few members could reach it.
  *   <li>The request was queued too long behind a full outbox or an erasure.
+ *   <li>The entity stopped before it gave a deferred reply, and no time remained to send the request again.
  *   <li>During a rolling release, the owner did not support the request yet, or could not store its result until all
  *       members can read it. In this case {@link EntityRef#ask(Request)} has already retried until its timeout expired.
  * </ul>
@@ -20,6 +22,10 @@ public final class NotOwner extends EntityException {
 
     /** Creates an exception with the given detail message. */
     public NotOwner(String message) {
-        super(message);
+        super(FailureReason.UNAVAILABLE, RequestOutcome.NOT_APPLIED, message);
+    }
+
+    NotOwner(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
     }
 }

@@ -10,6 +10,10 @@ public final class RequestForgotten extends EntityException {
 
     /** Creates an exception with the given detail message. */
     public RequestForgotten(String message) {
-        super(message);
+        super(FailureReason.KEY_EXPIRED, RequestOutcome.UNKNOWN, message);
+    }
+
+    RequestForgotten(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
     }
 }

@@ -1,5 +1,9 @@
 package dev.muster.sharding;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Indicates that the entity's handler rejected the request with {@link Entity#reject}. The state is unchanged, and
  * {@link #getMessage()} returns the reason that the handler gave.
@@ -10,9 +14,16 @@ package dev.muster.sharding;
 public final class RequestRejected extends EntityException {
     private static final long serialVersionUID = 1L;
 
+    /**
+     * A workflow appends its status to a rejection, and the status may quote the exception of a failed step. It is
+     * recognized here and not when a reply is decoded, because applications pass such a reason on in their own
+     * rejections.
+     */
+    private static final Pattern APPENDED_WORKFLOW_STATUS = Pattern.compile(": WorkflowStatus\\[phase=[A-Z]+, step=");
+
     /** Creates an exception whose message is the reason for the rejection. */
     public RequestRejected(String message) {
-        super(message);
+        super(FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message);
     }
 
     /**
@@ -20,6 +31,19 @@ public final class RequestRejected extends EntityException {
      * where the exception was created.
      */
     public RequestRejected(String message, Throwable cause) {
-        super(message, cause);
+        super(FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message, cause);
+    }
+
+    RequestRejected(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
+    }
+
+    /** Returns the part of a rejection's reason that callers outside the application may see. */
+    static String redact(@Nullable String reason) {
+        if (reason == null) {
+            return "The request was rejected.";
+        }
+        Matcher status = APPENDED_WORKFLOW_STATUS.matcher(reason);
+        return status.find() ? reason.substring(0, status.start()) : reason;
     }
 }

@@ -11,7 +11,7 @@ public final class UnserializableMessage extends EntityException {
 
     /** Creates an exception with the given detail message. */
     public UnserializableMessage(String message) {
-        super(message);
+        super(FailureReason.UNSERIALIZABLE, RequestOutcome.UNKNOWN, message);
     }
 
     /**
@@ -19,6 +19,10 @@ public final class UnserializableMessage extends EntityException {
      * the failure occurred.
      */
     public UnserializableMessage(String message, Throwable cause) {
-        super(message, cause);
+        super(FailureReason.UNSERIALIZABLE, RequestOutcome.UNKNOWN, message, cause);
+    }
+
+    UnserializableMessage(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
     }
 }

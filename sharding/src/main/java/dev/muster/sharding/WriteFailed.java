@@ -13,7 +13,7 @@ public final class WriteFailed extends EntityException {
 
     /** Creates an exception with the given detail message. */
     public WriteFailed(String message) {
-        super(message);
+        super(FailureReason.WRITE_FAILED, RequestOutcome.UNKNOWN, message);
     }
 
     /**
@@ -21,6 +21,10 @@ public final class WriteFailed extends EntityException {
      * the failure occurred.
      */
     public WriteFailed(String message, Throwable cause) {
-        super(message, cause);
+        super(FailureReason.WRITE_FAILED, RequestOutcome.UNKNOWN, message, cause);
+    }
+
+    WriteFailed(FailureReason reason, RequestOutcome outcome, String message) {
+        super(reason, outcome, message);
     }
 }

@@ -93,7 +93,7 @@ class OutsideCallsTest {
         assertReused(() -> send(purse, "k", new Purse.Withdraw(20)));
         assertThatThrownBy(() -> send(purse, "k", new Purse.Withdraw(30)))
                 .hasMessage("only 0 left")
-                .matches(failure -> !OutsideCalls.isKeyReused(failure));
+                .matches(failure -> ((EntityException) failure).reason() != FailureReason.KEY_REUSED);
     }
 
     @Test
@@ -144,7 +144,7 @@ class OutsideCallsTest {
 
         assertThatThrownBy(() -> send(parrot, "other", new Parrot.Refuse(text)))
                 .hasMessageContaining("has already used the idempotency key [k]")
-                .matches(failure -> !OutsideCalls.isKeyReused(failure));
+                .matches(failure -> ((EntityException) failure).reason() != FailureReason.KEY_REUSED);
     }
 
     @Test
@@ -155,11 +155,13 @@ class OutsideCallsTest {
                 .isThrownBy(
                         () -> purse.once("k", Instant.now().plusSeconds(3600)).await(new Purse.Deposit(1)))
                 .withNoCause()
-                .matches(OutsideCalls::isKeyFromTheFuture);
+                .matches(failure -> failure.reason() == FailureReason.KEY_FROM_THE_FUTURE);
     }
 
     private static void assertReused(ThrowingCallable call) {
-        assertThatExceptionOfType(RequestRejected.class).isThrownBy(call).matches(OutsideCalls::isKeyReused);
+        assertThatExceptionOfType(RequestRejected.class)
+                .isThrownBy(call)
+                .matches(failure -> failure.reason() == FailureReason.KEY_REUSED);
     }
 
     private static <E extends Entity<E>, R> R send(EntityRef<E> entity, String key, Request<E, R> request) {

@@ -1,6 +1,8 @@
 package dev.muster.client;
 
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
@@ -36,6 +38,7 @@ final class Call<R> implements Transport.Activity {
     private final CompletableFuture<R> result = new CompletableFuture<>();
 
     private @Nullable RuntimeException lastAmbiguous;
+    private @Nullable RuntimeException lastParked;
     private @Nullable RuntimeException lastNotExposed;
 
     private @Nullable Exchange exchange;
@@ -145,8 +148,7 @@ final class Call<R> implements Transport.Activity {
         } catch (UnserializableMessage e) {
             result.completeExceptionally(e);
         } catch (RuntimeException | Error e) {
-            result.completeExceptionally(
-                    new UnserializableMessage(target + " has run, but its reply cannot be decoded", e));
+            result.completeExceptionally(target.undecodableReply("", e));
         }
     }
 
@@ -156,7 +158,9 @@ final class Call<R> implements Transport.Activity {
         if (!wasStopped) {
             transport.recordFailure(url, failure);
         }
-        if (kind.isAmbiguous()) {
+        if (kind == Failure.Kind.PARKED) {
+            lastParked = failure.exception();
+        } else if (kind.isAmbiguous()) {
             lastAmbiguous = failure.exception();
         } else if (kind == Failure.Kind.NOT_EXPOSED) {
             lastNotExposed = failure.exception();
@@ -167,7 +171,7 @@ final class Call<R> implements Transport.Activity {
         if (wasStopped
                 || kind.isFinal()
                 || (kind.isAmbiguous() && key == null)
-                || (failover.isExposedNowhere() && lastAmbiguous == null)
+                || (failover.isExposedNowhere() && lastAmbiguous == null && lastParked == null)
                 || remainingNanos < delayNanos + 2 * Failover.BACKOFF.minNanos()) {
             fail(failure);
         } else {
@@ -180,6 +184,8 @@ final class Call<R> implements Transport.Activity {
         RuntimeException reported = last.exception();
         if (lastAmbiguous != null && last.kind() != Failure.Kind.FINAL_FOR_KEY) {
             reported = lastAmbiguous;
+        } else if (lastParked != null && last.kind() != Failure.Kind.FINAL_FOR_KEY) {
+            reported = reported instanceof EntityException typed ? withUnknownOutcome(typed) : lastParked;
         } else if (lastNotExposed != null && last.kind() == Failure.Kind.UNAVAILABLE) {
             reported = lastNotExposed;
         }
@@ -188,5 +194,15 @@ final class Call<R> implements Transport.Activity {
         }
         transport.releaseCall(this);
         result.completeExceptionally(reported);
+    }
+
+    private static EntityException withUnknownOutcome(EntityException last) {
+        return last.outcome() != RequestOutcome.NOT_APPLIED
+                ? last
+                : EntityException.of(
+                        last.reason(),
+                        RequestOutcome.UNKNOWN,
+                        "The outcome is unknown, because the handler ran for an earlier attempt. The last attempt failed: "
+                                + last.getMessage());
     }
 }

@@ -39,8 +39,8 @@ final class Failover {
         if (isRoundOver) {
             triedInRound.clear();
         }
-        // If the entity is overloaded, another URL leads to the same queue.
-        return isRoundOver || kind == Failure.Kind.OVERLOADED ? nextBackoffNanos() : 0;
+        // If the entity is overloaded or stopping, another URL leads to the same queue.
+        return isRoundOver || kind == Failure.Kind.OVERLOADED || kind == Failure.Kind.PARKED ? nextBackoffNanos() : 0;
     }
 
     long nextBackoffNanos() {

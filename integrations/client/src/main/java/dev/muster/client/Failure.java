@@ -4,10 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
@@ -37,13 +40,15 @@ record Failure(Kind kind, RuntimeException exception) {
         NO_RESPONSE,
         /** The outcome is unknown, as a node has reported. */
         UNCONFIRMED,
+        /** The outcome is unknown, because the handler has run and its deferred reply never came. */
+        PARKED,
         /** Final, and says nothing about earlier attempts. */
         FINAL,
         /** Final, and the entity's answer for all attempts with the key. */
         FINAL_FOR_KEY;
 
         boolean isAmbiguous() {
-            return this == NO_RESPONSE || this == UNCONFIRMED;
+            return this == NO_RESPONSE || this == UNCONFIRMED || this == PARKED;
         }
 
         boolean isFinal() {
@@ -64,7 +69,11 @@ record Failure(Kind kind, RuntimeException exception) {
         Failure ofException(Throwable cause, boolean mayHaveArrived) {
             if (cause instanceof Exchange.TooLargeException) {
                 return new Failure(
-                        Kind.FINAL, new UnserializableMessage(target + " has run, but " + cause.getMessage()));
+                        Kind.FINAL,
+                        EntityException.of(
+                                FailureReason.UNSERIALIZABLE,
+                                RequestOutcome.APPLIED,
+                                target + " has run, but " + cause.getMessage()));
             }
             Failure failure = mayHaveArrived
                     ? unknown(Kind.NO_RESPONSE, "gave no response (" + cause + ")")
@@ -126,12 +135,17 @@ record Failure(Kind kind, RuntimeException exception) {
                     return new Failure(Kind.FINAL, new UnserializableMessage(message));
                 } else if (type == ProblemType.WRITE_FAILED) {
                     return new Failure(Kind.UNCONFIRMED, new WriteFailed(message));
+                } else if (type != null && type.canFollowDeferredReply()) {
+                    FailureReason reason =
+                            type == ProblemType.OVERLOADED ? FailureReason.OVERLOADED : FailureReason.UNAVAILABLE;
+                    return new Failure(Kind.PARKED, EntityException.of(reason, RequestOutcome.UNKNOWN, message));
                 }
                 return unknown(Kind.UNCONFIRMED, clause);
             } else if (type == ProblemType.REJECTED) {
                 return new Failure(Kind.FINAL_FOR_KEY, new RequestRejected(detail));
             } else if (type == ProblemType.KEY_REUSED) {
-                return new Failure(Kind.FINAL, new RequestRejected(detail));
+                return new Failure(
+                        Kind.FINAL, EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.NOT_APPLIED, detail));
             } else if (status == 429) {
                 return new Failure(Kind.OVERLOADED, new Overloaded(notApplied(clause)));
             } else if (status == 503 || status == 408) {

@@ -1,5 +1,8 @@
 package dev.muster.client;
 
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
@@ -25,14 +28,22 @@ record Target(RequestJson json, String id) {
         return json.typeName() + "." + json.name();
     }
 
+    EntityException undecodableReply(String detail, Throwable cause) {
+        EntityException failure = EntityException.of(
+                FailureReason.UNSERIALIZABLE,
+                RequestOutcome.APPLIED,
+                this + " has run, but its reply cannot be decoded" + detail);
+        failure.initCause(cause);
+        return failure;
+    }
+
     /** Throws {@link UnserializableMessage} if the reply is not a value of the request's reply type. */
     @Nullable
     Object readReply(byte[] reply) {
         try {
             return json.readReply(reply);
         } catch (InvalidJsonException invalid) {
-            throw new UnserializableMessage(
-                    this + " has run, but its reply cannot be decoded: " + invalid.getMessage(), invalid);
+            throw undecodableReply(": " + invalid.getMessage(), invalid);
         }
     }
 

@@ -12,11 +12,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.client.Shop.Counter;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -39,6 +41,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CallTest extends FakeServerFixture {
     private static final String EARLIER_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
     private static final Counter.Add ADD = new Counter.Add(1);
+
+    @ParameterizedTest
+    @EnumSource(names = {"OVERLOADED", "UNAVAILABLE"})
+    void a_parked_ask_is_not_resent_and_has_an_unknown_outcome(ProblemType type) throws Exception {
+        FakeServer parking = server(problem(type.uri(), type.status(), "unknown"));
+        FakeServer other = server(reply("1"));
+
+        Throwable failure = failureOf(counter(parking.url(), other.url()).ask(ADD));
+
+        assertThat(failure).isInstanceOf(type == ProblemType.OVERLOADED ? Overloaded.class : NotOwner.class);
+        assertThat(((EntityException) failure).outcome()).isEqualTo(RequestOutcome.UNKNOWN);
+        assertThat(other.received()).isEmpty();
+    }
+
+    @Test
+    void a_later_refusal_does_not_hide_a_parked_attempt() throws Exception {
+        FakeServer server =
+                server(problem(ProblemType.UNAVAILABLE.uri(), 503, "unknown"), problem(ProblemType.FORBIDDEN));
+
+        assertThat(failureOf(counter(server.url()).once("k").ask(ADD)))
+                .isInstanceOfSatisfying(
+                        NotOwner.class, failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+        assertThat(server.received()).hasSize(2);
+    }
 
     @Test
     void a_request_goes_below_the_prefix_of_the_url() throws Exception {

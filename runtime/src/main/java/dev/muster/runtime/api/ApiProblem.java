@@ -4,18 +4,11 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Json;
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestForgotten;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
 import dev.muster.sharding.foundation.json.ProblemType;
-import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
@@ -26,21 +19,22 @@ public final class ApiProblem extends RuntimeException {
 
     private static final Logger LOG = OneLineLogger.of(ApiProblem.class);
     private static final int MAX_DETAIL_CHARS = 10_000;
-
-    /** A workflow appends its status to a rejection, and the status may quote the exception of a failed step. */
-    private static final String WORKFLOW_STATUS_MARKER = ": " + WorkflowStatus.class.getSimpleName() + "[";
+    private static final String UNKNOWN_OUTCOME_DETAIL =
+            "The request may or may not have taken effect. Retry it only with the same Idempotency-Key.";
 
     private final ProblemType type;
     private final String field;
+    private final boolean isOutcomeUnknown;
 
     public ApiProblem(ProblemType type, String detail) {
-        this(type, detail, "");
+        this(type, detail, "", type.isOutcomeUnknown());
     }
 
-    private ApiProblem(ProblemType type, String detail, String field) {
+    private ApiProblem(ProblemType type, String detail, String field, boolean isOutcomeUnknown) {
         super(Unicode.abbreviate(detail, MAX_DETAIL_CHARS), null, false, false);
         this.type = type;
         this.field = field;
+        this.isOutcomeUnknown = isOutcomeUnknown;
     }
 
     ProblemType type() {
@@ -60,7 +54,8 @@ public final class ApiProblem extends RuntimeException {
             if (invalid.getCause() != null) {
                 log(Level.DEBUG, "The application's code refused a request to the HTTP API", invalid);
             }
-            return new ApiProblem(ProblemType.INVALID_REQUEST, String.valueOf(invalid.getMessage()), invalid.field());
+            return new ApiProblem(
+                    ProblemType.INVALID_REQUEST, String.valueOf(invalid.getMessage()), invalid.field(), false);
         } else if (failure instanceof HttpProblem refusal) {
             return new ApiProblem(closestTypeTo(refusal.status()), String.valueOf(refusal.getMessage()));
         }
@@ -87,30 +82,55 @@ public final class ApiProblem extends RuntimeException {
         Throwable failure = unwrap(thrown);
         if (failure instanceof ApiProblem problem) {
             return problem;
-        } else if (failure instanceof RequestRejected) {
-            String reason = Objects.requireNonNullElse(failure.getMessage(), "");
-            int statusIndex = reason.indexOf(WORKFLOW_STATUS_MARKER);
-            return new ApiProblem(ProblemType.REJECTED, statusIndex < 0 ? reason : reason.substring(0, statusIndex));
-        } else if (failure instanceof Overloaded) {
-            return new ApiProblem(
-                    ProblemType.OVERLOADED, "Too many requests are waiting for this entity. Try again later.");
-        } else if (failure instanceof NotOwner) {
-            return new ApiProblem(ProblemType.UNAVAILABLE, "The entity is temporarily unavailable. Try again.");
-        } else if (failure instanceof RequestForgotten) {
-            return new ApiProblem(
-                    ProblemType.KEY_EXPIRED,
-                    "The request did not run now, but an earlier attempt may have. Check the entity's state.");
-        } else if (failure instanceof AskTimeout) {
-            LOG.debug("A call to the HTTP API timed out: {}", failure.getMessage());
-            return unknownOutcome(ProblemType.TIMEOUT);
-        } else if (failure instanceof WriteFailed || failure instanceof EntityFailed) {
-            // The entity's owner has logged the cause.
-            return unknownOutcome(
-                    failure instanceof WriteFailed ? ProblemType.WRITE_FAILED : ProblemType.ENTITY_FAILED);
+        } else if (failure instanceof EntityException typed) {
+            return ofEntityFailure(typed);
         }
         log(Level.WARN, "A call to the HTTP API failed", failure);
-        return unknownOutcome(
-                failure instanceof UnserializableMessage ? ProblemType.UNSERIALIZABLE : ProblemType.ENTITY_FAILED);
+        return new ApiProblem(ProblemType.ENTITY_FAILED, UNKNOWN_OUTCOME_DETAIL);
+    }
+
+    private static ApiProblem ofEntityFailure(EntityException failure) {
+        // The entity's owner has logged the cause of a failed handler or write.
+        if (failure.reason() == FailureReason.TIMEOUT) {
+            LOG.debug("A call to the HTTP API timed out: {}", failure.getMessage());
+        } else if (failure.reason() == FailureReason.UNSERIALIZABLE) {
+            log(Level.WARN, "A call to the HTTP API failed", failure);
+        }
+        // The documents have no outcome "applied", and "unknown" calls for the same caution.
+        boolean mayHaveRun = failure.outcome() != RequestOutcome.NOT_APPLIED;
+        return new ApiProblem(typeOf(failure.reason()), detailOf(failure, mayHaveRun), "", mayHaveRun);
+    }
+
+    private static ProblemType typeOf(FailureReason reason) {
+        return switch (reason) {
+            case REJECTED -> ProblemType.REJECTED;
+            case KEY_REUSED -> ProblemType.KEY_REUSED;
+            case KEY_EXPIRED -> ProblemType.KEY_EXPIRED;
+            case OVERLOADED -> ProblemType.OVERLOADED;
+            // The key's time has passed this node's check, so the clocks of the nodes differ and a retry can succeed.
+            case UNAVAILABLE, OVERTAKEN, KEY_FROM_THE_FUTURE -> ProblemType.UNAVAILABLE;
+            case ENTITY_FAILED -> ProblemType.ENTITY_FAILED;
+            case UNSERIALIZABLE -> ProblemType.UNSERIALIZABLE;
+            case WRITE_FAILED -> ProblemType.WRITE_FAILED;
+            case TIMEOUT -> ProblemType.TIMEOUT;
+        };
+    }
+
+    private static String detailOf(EntityException failure, boolean mayHaveRun) {
+        return switch (failure.reason()) {
+            case REJECTED -> failure.safeMessage();
+            case KEY_REUSED ->
+                "This entity has already received the Idempotency-Key with another request or another body.";
+            case KEY_EXPIRED ->
+                "The request did not run now, but an earlier attempt may have. Check the entity's state.";
+            case KEY_FROM_THE_FUTURE ->
+                mayHaveRun
+                        ? UNKNOWN_OUTCOME_DETAIL
+                        : "The time of the first attempt is more than a minute ahead of the entity's clock. Try again later.";
+            case OVERLOADED -> mayHaveRun ? UNKNOWN_OUTCOME_DETAIL : failure.safeMessage() + " Try again later.";
+            case UNAVAILABLE, OVERTAKEN -> mayHaveRun ? UNKNOWN_OUTCOME_DETAIL : failure.safeMessage() + " Try again.";
+            case ENTITY_FAILED, UNSERIALIZABLE, WRITE_FAILED, TIMEOUT -> UNKNOWN_OUTCOME_DETAIL;
+        };
     }
 
     /** Logging calls methods of the exception, which the application may have overridden. */
@@ -126,11 +146,6 @@ public final class ApiProblem extends RuntimeException {
         }
     }
 
-    private static ApiProblem unknownOutcome(ProblemType type) {
-        return new ApiProblem(
-                type, "The request may or may not have taken effect. Retry it only with the same Idempotency-Key.");
-    }
-
     private static Throwable unwrap(Throwable thrown) {
         return thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
     }
@@ -140,7 +155,7 @@ public final class ApiProblem extends RuntimeException {
         return "{\"type\":" + Json.quote(type.uri()) + ",\"title\":" + Json.quote(type.title()) + ",\"status\":"
                 + type.status()
                 + ",\"detail\":" + Json.quote(String.valueOf(getMessage())) + ",\"outcome\":"
-                + Json.quote(type.outcome())
+                + Json.quote(ProblemType.outcomeText(isOutcomeUnknown))
                 + (field.isEmpty() ? "" : ",\"field\":" + Json.quote(field)) + "}";
     }
 

@@ -4,13 +4,11 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.observation.Tracer;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -89,22 +87,6 @@ record Idempotency(String key, @Nullable Instant firstTried) {
             @Nullable Duration timeout,
             Tracer.@Nullable Parent parent) {
         OutsideCalls.Key timedKey = new OutsideCalls.Key(key, firstTried == null ? Instant.now() : firstTried);
-        return OutsideCalls.askOnce(entity, request, sent, timedKey, timeout, parent)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(translate(failure)));
-    }
-
-    /** Separates the entity's refusals of the key from the rejections of its handlers. */
-    private static Throwable translate(Throwable failure) {
-        if (OutsideCalls.isKeyReused(failure)) {
-            return new ApiProblem(
-                    ProblemType.KEY_REUSED,
-                    "This entity has already received the " + KEY_HEADER + " with another request or another body.");
-        } else if (OutsideCalls.isKeyFromTheFuture(failure)) {
-            // The time has passed this node's check, so the clocks of the nodes differ and a retry can succeed.
-            return new ApiProblem(
-                    ProblemType.UNAVAILABLE,
-                    "The time of the first attempt is more than a minute ahead of the entity's clock. Try again later.");
-        }
-        return failure;
+        return OutsideCalls.askOnce(entity, request, sent, timedKey, timeout, parent);
     }
 }

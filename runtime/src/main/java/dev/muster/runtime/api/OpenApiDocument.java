@@ -212,7 +212,8 @@ final class OpenApiDocument {
                 .filter(type -> type.status() == status)
                 .toList();
         String description = types.stream()
-                .map(type -> type.title() + " (`" + type.uri() + "`, outcome `" + type.outcome() + "`).")
+                .map(type -> type.title() + " (`" + type.uri() + "`, outcome `" + type.outcome()
+                        + (type.canFollowDeferredReply() ? "` or `unknown`)." : "`)."))
                 .collect(Collectors.joining(" "));
         ObjectNode response = JsonNodeFactory.instance.objectNode().put("description", description);
         if (types.contains(ProblemType.OVERLOADED) || types.contains(ProblemType.UNAVAILABLE)) {

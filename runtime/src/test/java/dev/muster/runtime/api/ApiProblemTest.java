@@ -3,10 +3,13 @@ package dev.muster.runtime.api;
 import static dev.muster.runtime.api.ShopApi.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -18,8 +21,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ApiProblemTest {
+    @ParameterizedTest
+    @CsvSource({"OVERLOADED, 429", "UNAVAILABLE, 503"})
+    void a_parked_request_keeps_its_status_and_has_an_unknown_outcome(FailureReason reason, int status) {
+        ApiProblem problem = ApiProblem.ofSent(EntityException.of(reason, RequestOutcome.UNKNOWN, "secret"));
+
+        assertThat(problem.toJson())
+                .contains("\"status\":" + status, "\"outcome\":\"unknown\"")
+                .doesNotContain("secret", "Try again");
+    }
+
     @Test
     void each_failure_of_an_ask_has_its_problem_type_and_hides_its_message() {
         Map.<Throwable, ProblemType>of(

@@ -6,7 +6,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.Tracer;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyRefusal;
 import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import java.time.Duration;
@@ -49,7 +48,7 @@ public final class OutsideCalls {
 
     /**
      * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content,
-     * the stage fails with an exception for which {@link #isKeyReused} is true.
+     * the stage fails with the reason {@code KEY_REUSED}.
      *
      * @param request the request that {@code sent} was decoded and upcast to
      */
@@ -76,16 +75,6 @@ public final class OutsideCalls {
 
     /** An idempotency key and the time of the first attempt with it. */
     public record Key(String text, Instant firstTried) {}
-
-    /** Returns whether the entity rejected a request because its key belongs to another request. */
-    public static boolean isKeyReused(Throwable failure) {
-        return KeyRefusal.of(failure) == KeyRefusal.REUSED;
-    }
-
-    /** Returns whether the entity rejected a request because the time of its first attempt is in the future. */
-    public static boolean isKeyFromTheFuture(Throwable failure) {
-        return KeyRefusal.of(failure) == KeyRefusal.FROM_THE_FUTURE;
-    }
 
     @SuppressWarnings("unchecked") // A reference and its target have the same entity class.
     private static <E extends Entity<E>> OutsideTarget<E> targetOf(EntityRef<E> entity) {

@@ -142,7 +142,6 @@ final class StubbedEntities {
             attempt.completeExceptionally(failure);
         } else {
             outboxMessages.remove(key); // The test sees the resent message as a new one.
-            // The wrapper keeps the relay from reading a failure as a message of the inbox protocol.
             attempt.completeExceptionally(new EntityFailed(failure.toString(), failure));
         }
     }

@@ -3,16 +3,19 @@ package dev.muster.sharding.testkit;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.CodecRoundTrip;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestFailure;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -30,6 +33,7 @@ final class TestAsk implements ReplyTo {
     private @Nullable EntityException failure;
     private boolean isFinished;
     private boolean isResendQueued;
+    private boolean wasParked;
 
     TestAsk(
             KitHost<?> host,
@@ -105,17 +109,22 @@ final class TestAsk implements ReplyTo {
         if (answer.status() == ReplyStatus.SUCCESS) {
             completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value()));
         } else {
-            fail(answer.status(), answer.text());
+            fail(FailureCodec.decode(answer));
         }
     }
 
     @Override
     public void fail(ReplyStatus status, String reason) {
-        complete(null, status.toException(reason));
+        fail(FailureCodec.decode(status, reason));
+    }
+
+    private void fail(RequestFailure last) {
+        complete(null, wasParked ? RequestFailure.afterParkedAttempt(last.toException()) : last.toException());
     }
 
     @Override
     public void requestRetry(RequestDelivery request, String reason) {
+        wasParked |= FailureCodec.decode(ReplyStatus.NOT_YET, reason).outcome() == RequestOutcome.UNKNOWN;
         resend();
     }
 

@@ -7,19 +7,13 @@ import dev.muster.crdt.RightsNotReceived;
 import dev.muster.crdt.TooLarge;
 import dev.muster.crdt.WrongType;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.coordination.NotAcquired;
-import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestForgotten;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.RequestOutcome;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -30,16 +24,15 @@ import org.springframework.http.HttpStatus;
  * The RFC 9457 problem response for a Muster failure, shared by Spring MVC and WebFlux.
  *
  * <p>Exception messages contain entity ids, member addresses and the text of other exceptions, so they are logged and
- * not sent to the client. The exception is the reason for a rejection, which an entity writes for its caller. Status
- * 503 invites a retry, so it is used only if the operation had no effect.
+ * not sent to the client. The exception is the reason for a rejection, which an entity writes for its caller. The
+ * status follows from the reason of a failure, and the {@code outcome} shows whether a retry is safe.
  */
 record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
     private static final int MAX_UNWRAP_DEPTH = 16;
     private static final int MAX_REASON_CHARS = 1000;
-
-    /** A workflow appends its status to a rejection, and the status may quote the exception of a failed step. */
-    private static final String WORKFLOW_STATUS_MARKER = ": " + WorkflowStatus.class.getSimpleName() + "[";
+    private static final String UNAVAILABLE_DETAIL = "The resource is temporarily unavailable.";
+    private static final String RETRY_ADVICE = " Try again later.";
 
     /** Whether the failed operation is known to have had no effect, or may have been applied. */
     enum Outcome {
@@ -71,32 +64,42 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     }
 
     private static @Nullable Problem classify(Throwable failure) {
-        if (failure instanceof RequestRejected) {
-            return notApplied(409, rejectionReason(failure), failure);
+        if (failure instanceof EntityException typed) {
+            return ofEntityFailure(typed);
         } else if (failure instanceof NotCaughtUp notCaughtUp && notCaughtUp.isLost()) {
             return notApplied(409, "Data that this session has seen is lost. Start a new session.", failure);
         } else if (failure instanceof TooLarge tooLarge) {
             return notApplied(413, "A key or value is larger than " + tooLarge.most() + " bytes.", failure);
-        } else if (failure instanceof Overloaded) {
-            return notApplied(503, "The service is overloaded. Try again later.", failure);
-        } else if (failure instanceof NotOwner
-                || failure instanceof NotAcquired
+        } else if (failure instanceof NotAcquired
                 || failure instanceof NotCaughtUp
                 || failure instanceof RightsNotReceived) {
-            return notApplied(503, "The resource is temporarily unavailable. Try again later.", failure);
+            return notApplied(503, UNAVAILABLE_DETAIL + RETRY_ADVICE, failure);
         } else if (failure instanceof WrongType) {
             return notApplied(500, "The operation failed because of an internal error.", failure);
-        } else if (failure instanceof RequestForgotten) {
-            return unknownOutcome(410, "The idempotency key has expired.", failure);
-        } else if (failure instanceof WriteFailed) {
-            return unknownOutcome(502, "The store did not confirm the write.", failure);
-        } else if (failure instanceof AskTimeout || failure instanceof LevelNotReached) {
+        } else if (failure instanceof LevelNotReached) {
             return unknownOutcome(504, "The operation was not confirmed in time.", failure);
-        } else if (failure instanceof EntityException) {
-            // EntityFailed and UnserializableMessage can also occur after a write, while the reply is being built.
-            return unknownOutcome(500, "The operation failed because of an internal error.", failure);
         }
         return null;
+    }
+
+    private static Problem ofEntityFailure(EntityException failure) {
+        int status = switch (failure.reason()) {
+            case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> 409;
+            case KEY_EXPIRED -> 410;
+            case ENTITY_FAILED, UNSERIALIZABLE -> 500;
+            case WRITE_FAILED -> 502;
+            case OVERLOADED, UNAVAILABLE, OVERTAKEN -> 503;
+            case TIMEOUT -> 504;
+        };
+        // The application's clients do not know about entities.
+        String detail = switch (failure.reason()) {
+            case OVERLOADED -> "The service is overloaded.";
+            case UNAVAILABLE, OVERTAKEN -> UNAVAILABLE_DETAIL;
+            default -> Unicode.truncate(failure.safeMessage(), MAX_REASON_CHARS);
+        };
+        return failure.outcome() == RequestOutcome.NOT_APPLIED
+                ? notApplied(status, status == 503 ? detail + RETRY_ADVICE : detail, failure)
+                : unknownOutcome(status, detail, failure);
     }
 
     private static Problem notApplied(int status, String detail, Throwable failure) {
@@ -106,12 +109,6 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     private static Problem unknownOutcome(int status, String detail, Throwable failure) {
         return new Problem(
                 status, Outcome.UNKNOWN, detail + " The operation may or may not have taken effect.", failure);
-    }
-
-    private static String rejectionReason(Throwable rejection) {
-        String reason = Objects.requireNonNullElse(rejection.getMessage(), "The request was rejected.");
-        int statusIndex = reason.indexOf(WORKFLOW_STATUS_MARKER);
-        return reason.substring(0, Math.min(statusIndex < 0 ? reason.length() : statusIndex, MAX_REASON_CHARS));
     }
 
     Map<String, String> headers() {

@@ -16,9 +16,11 @@ import dev.muster.runtime.coordination.NotAcquired;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WorkflowStatus;
@@ -48,6 +50,9 @@ class ProblemTest {
                 arguments(new WrongType(SECRET, "set", "map"), 500, "not-applied"),
                 arguments(new Overloaded(SECRET), 503, "not-applied"),
                 arguments(new NotOwner(SECRET), 503, "not-applied"),
+                arguments(EntityException.of(FailureReason.OVERLOADED, RequestOutcome.UNKNOWN, SECRET), 503, "unknown"),
+                arguments(
+                        EntityException.of(FailureReason.UNAVAILABLE, RequestOutcome.UNKNOWN, SECRET), 503, "unknown"),
                 arguments(notAcquired, 503, "not-applied"),
                 arguments(new NotCaughtUp(1, 2, false), 503, "not-applied"),
                 arguments(new RightsNotReceived(SECRET, 1, 2), 503, "not-applied"),

@@ -1,7 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
@@ -13,6 +12,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -54,7 +54,7 @@ public final class ShardedOutboxSender implements OutboxSender {
         SettlementQueryKey key = new SettlementQueryKey(message.origin().generation(), message.number());
         try {
             return ask(sender, SettlementQueryKey.NO_REQUEST, key, SettlementQueryKey.class, TraceContext.NONE)
-                    .handle((reply, failure) -> failure instanceof RequestForgotten);
+                    .handle((reply, failure) -> InboxNotice.of(failure) instanceof InboxNotice.AlreadyHandled);
         } catch (ReleaseMismatchException unknown) {
             return CompletableFuture.completedFuture(false);
         }

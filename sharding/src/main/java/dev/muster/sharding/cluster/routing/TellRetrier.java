@@ -1,8 +1,9 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -51,7 +52,9 @@ public final class TellRetrier implements OneWayReplyTo {
                         gateway.typeContext().settings().askTimeout());
         ask.whenComplete((reply, failure) -> {
             // After any other outcome, the entity may have received the request.
-            if (failure instanceof NotOwner || failure instanceof Overloaded) {
+            if (failure instanceof EntityException refusal
+                    && refusal.outcome() == RequestOutcome.NOT_APPLIED
+                    && !(refusal instanceof RequestRejected)) {
                 recordDropped(failure);
             }
         });

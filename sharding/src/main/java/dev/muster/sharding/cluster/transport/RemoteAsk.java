@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -67,7 +68,7 @@ public final class RemoteAsk implements ReplyTo {
         if (replyStream.receiver().supportsNotYetStatus()) {
             fail(ReplyStatus.NOT_YET, reason);
         } else {
-            fail(ReplyStatus.NOT_OWNER, reason + "; nothing was done");
+            replyEncoded(FailureCodec.legacyRetry(reason));
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.LinkedHashSet;
@@ -35,21 +37,19 @@ public final class DeferredReplies {
      * already left their queue, so nothing else would ever reply to them.
      */
     public void returnUnsentReplies() {
-        returnForRetry(
-                pending.stream().filter(request -> request.hasReply).toList(),
-                "cannot yet store the write that its reply depends on");
+        returnForRetry(pending.stream().filter(request -> request.hasReply).toList(), ReturnCause.WRITE_POSTPONED);
     }
 
     /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
     public void close() {
-        returnForRetry(List.copyOf(pending), "was stopped before it replied");
+        returnForRetry(List.copyOf(pending), ReturnCause.STOPPED);
     }
 
-    private void returnForRetry(List<DeferredRequest> requests, String reason) {
+    private void returnForRetry(List<DeferredRequest> requests, ReturnCause cause) {
         requests.forEach(pending::remove);
         for (DeferredRequest request : requests) {
             RequestDelivery delivery = request.delivery;
-            delivery.replyTo().requestRetry(delivery, delivery.label() + " " + reason);
+            delivery.replyTo().requestRetry(delivery, FailureCodec.returnText(delivery, cause));
         }
     }
 
@@ -81,10 +81,7 @@ public final class DeferredReplies {
         @Override
         public void failOverloaded() {
             complete(waiting -> waiting.replyTo()
-                    .fail(
-                            ReplyStatus.OVERLOADED,
-                            waiting.label() + " has more than " + DeferredReplyQueue.MAX_WAITING
-                                    + " requests waiting for a deferred reply"));
+                    .replyEncoded(FailureCodec.evicted(waiting.label(), DeferredReplyQueue.MAX_WAITING, false)));
         }
 
         private void complete(Consumer<RequestDelivery> sendReply) {

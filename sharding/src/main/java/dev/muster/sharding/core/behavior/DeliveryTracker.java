@@ -22,8 +22,9 @@ import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyRefusal;
+import dev.muster.sharding.foundation.request.KeyReuse;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -133,7 +134,7 @@ public final class DeliveryTracker {
             IdempotencyKey first = key.hasOtherContentThan(storedReply.key()) && handlers.isRepeatedStart(request)
                     ? key
                     : storedReply.key();
-            EncodedReply refusal = KeyRefusal.checkReuse(protocol, first, storedReply.requestName(), delivery, request);
+            EncodedReply refusal = KeyReuse.check(protocol, first, storedReply.requestName(), delivery, request);
             delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
         } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
             // This check precedes the next one, whose rejection would imply that the request has never run.
@@ -146,7 +147,7 @@ public final class DeliveryTracker {
         } else if (key.firstTriedMillis() > nowMillis + MAX_CLOCK_SKEW.toMillis()) {
             String text = delivery.label() + " received the idempotency key [" + key.text()
                     + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute";
-            delivery.replyTo().replyEncoded(KeyRefusal.FROM_THE_FUTURE.toReply(text));
+            delivery.replyTo().replyEncoded(FailureCodec.keyFromTheFuture(text));
         } else {
             currentInput = new IdempotentRequest(key, request.getClass());
             return false;

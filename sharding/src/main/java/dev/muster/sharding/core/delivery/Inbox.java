@@ -5,9 +5,9 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey.Origin;
-import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -115,9 +115,7 @@ public final class Inbox {
             if (key.number() > latest.number()) {
                 return null;
             }
-            return key.number() == latest.number()
-                    ? latest.answer()
-                    : EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED);
+            return key.number() == latest.number() ? latest.answer() : FailureCodec.alreadyHandled();
         }
         return key.number() <= highestEvictedNumber ? challengeUnlessTokenMatches(key) : null;
     }
@@ -135,7 +133,7 @@ public final class Inbox {
             token = lastToken;
             challengeTokens.put(key.origin(), token);
         }
-        return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
+        return FailureCodec.challenge(token);
     }
 
     /**

@@ -318,8 +318,8 @@ public final class Outbox {
      * Returns the {@linkplain ErasureDeadlockProbes deadlock probes} to append to a rejection when this outbox delays
      * an erasure.
      */
-    public String erasureProbes() {
-        return ErasureDeadlockProbes.formatProbeSuffix(
+    public List<Long> erasureProbes() {
+        return ErasureDeadlockProbes.selectProbes(
                 generation.id(), queuesByReceiver.values().stream().flatMap(queue -> queue.probes.stream()));
     }
 

@@ -2,8 +2,8 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.HashMap;
@@ -120,7 +120,7 @@ final class Backlog {
     /** Queues a request. Returns false if there is no room for it. */
     boolean add(RequestDelivery delivery, long nowNanos) {
         if (delivery.key() instanceof IdempotencyKey key && overtakenKeys.remove(key.text()) != null) {
-            fail(new Entry(delivery), ReplyStatus.OVERTAKEN_SUFFIX);
+            failOvertaken(new Entry(delivery));
             return true;
         }
         Entry earlier = delivery.key() instanceof IdempotencyKey key ? byKey.get(key.text()) : null;
@@ -191,7 +191,7 @@ final class Backlog {
                 fail(first, "; nothing was done, and its shard is moving");
             } else if (urgentAsk != null && urgentAsk != first) {
                 remove(first);
-                fail(first, ReplyStatus.OVERTAKEN_SUFFIX);
+                failOvertaken(first);
             } else if (first.delivery.replyTo().isOneWay()
                     && nowNanos - first.expiresAtNanos >= 0
                     && nowNanos - lastProgressNanos >= askTimeoutNanos) {
@@ -289,8 +289,16 @@ final class Backlog {
     }
 
     private void fail(Entry entry, String outcome) {
+        onFailure.accept(entry.delivery, describeWait(entry) + outcome);
+    }
+
+    private void failOvertaken(Entry entry) {
+        onFailure.accept(entry.delivery, FailureCodec.overtakenText(describeWait(entry)));
+    }
+
+    private String describeWait(Entry entry) {
         String cause = entry == blocked ? " cannot do this yet: " : " is holding back an earlier request: ";
-        onFailure.accept(entry.delivery, entry.delivery.label() + cause + reason + outcome);
+        return entry.delivery.label() + cause + reason;
     }
 
     private void remove(Entry entry) {

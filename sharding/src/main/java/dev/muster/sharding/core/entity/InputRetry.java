@@ -5,6 +5,7 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -67,7 +68,7 @@ final class InputRetry {
             String text = message.label() + " cannot do this yet: " + blocked.getMessage();
             Outbox outbox = relay.tracker().outbox();
             if (blocked.isErasure() && outbox != null && outbox.unansweredCount() > 0 && !isFromSelf(message, outbox)) {
-                message.replyTo().fail(ReplyStatus.OVERLOADED, text + outbox.erasureProbes());
+                message.replyTo().replyEncoded(FailureCodec.erasureBlocked(text, outbox.erasureProbes()));
             } else {
                 message.replyTo().requestRetry(message, text);
             }

@@ -1,7 +1,6 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -11,12 +10,12 @@ import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.core.delivery.ErasureDeadlockProbes;
 import dev.muster.sharding.core.delivery.Inbox;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -320,7 +319,7 @@ final class MessageRelay {
                 message,
                 activation.platform().nanoTime(),
                 activation.platform().random().nextDouble(),
-                ErasureDeadlockProbes.parseProbes(failure instanceof Overloaded ? failure.getMessage() : null));
+                InboxNotice.probesOf(outcome.failure()));
         if (failures == FAILURES_BEFORE_WARNING) {
             LOG.warn(
                     "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",

@@ -10,8 +10,10 @@ import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyRefusal;
+import dev.muster.sharding.foundation.request.KeyReuse;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -96,7 +98,7 @@ final class ParkedRequests {
     private Parked register(Parked parked, RequestDelivery delivery) {
         Parked replaced = bySource.get(parked.id.source());
         if (replaced != null) {
-            replaced.returnForRetry("has received a later message");
+            replaced.returnForRetry(ReturnCause.SUPERSEDED);
         } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
             bySource.values().iterator().next().failOverloaded();
         }
@@ -117,16 +119,15 @@ final class ParkedRequests {
             return false;
         }
 
-        EncodedReply refusal = id.number() < parked.id.number()
-                ? EncodedReply.failure(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED)
-                : parked.checkReuse(delivery, request);
+        EncodedReply refusal =
+                id.number() < parked.id.number() ? FailureCodec.alreadyHandled() : parked.checkReuse(delivery, request);
         if (refusal == null) {
             parked.join(delivery);
         } else {
             delivery.replyTo().replyEncoded(refusal);
         }
         if (requeued.containsKey(parked) && parked.canBeHandledAnew()) {
-            parked.returnForRetry("has discarded the write that its reply depended on");
+            parked.returnForRetry(ReturnCause.WRITE_DISCARDED);
         }
         return true;
     }
@@ -264,7 +265,7 @@ final class ParkedRequests {
                 .filter(parked -> parked.isReleased)
                 .map(given -> new UnstoredReplies.Entry(given.id, given.key, given.requestType, given.encodeReply()))
                 .forEach(activation.unstoredReplies()::add);
-        List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry("was stopped before it replied"));
+        List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
     }
 
     private final class Parked implements DeferredReplyQueue.Caller {
@@ -299,8 +300,7 @@ final class ParkedRequests {
         @Nullable
         EncodedReply checkReuse(RequestDelivery delivery, Object request) {
             return key instanceof IdempotencyKey first
-                    ? KeyRefusal.checkReuse(
-                            typeContext.protocol(), first, WireNames.nameOf(requestType), delivery, request)
+                    ? KeyReuse.check(typeContext.protocol(), first, WireNames.nameOf(requestType), delivery, request)
                     : null;
         }
 
@@ -326,10 +326,7 @@ final class ParkedRequests {
 
         @Override
         public void failOverloaded() {
-            send(EncodedReply.failure(
-                    ReplyStatus.OVERLOADED,
-                    activation.label() + " has more than " + DeferredReplyQueue.MAX_KEYED
-                            + " keyed requests waiting for a deferred reply"));
+            send(FailureCodec.evicted(activation.label(), DeferredReplyQueue.MAX_KEYED, true));
         }
 
         private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {
@@ -417,8 +414,8 @@ final class ParkedRequests {
             end().forEach(copy -> copy.replyTo().replyEncoded(reply));
         }
 
-        void returnForRetry(String reason) {
-            end().forEach(copy -> copy.replyTo().requestRetry(copy, copy.label() + " " + reason));
+        void returnForRetry(ReturnCause cause) {
+            end().forEach(copy -> copy.replyTo().requestRetry(copy, FailureCodec.returnText(copy, cause)));
         }
 
         private List<RequestDelivery> end() {

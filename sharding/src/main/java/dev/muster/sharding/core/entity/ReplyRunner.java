@@ -1,15 +1,15 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
-import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.InboxNotice;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,14 +54,17 @@ final class ReplyRunner {
     private void applyOutcome(
             EntityInstance instance, MessageRelay relay, Outbox outbox, OutgoingMessage message, SendOutcome outcome) {
         Throwable failure = outcome.failure();
+        InboxNotice notice = InboxNotice.of(failure);
         if (failure == null) {
             onReply(instance, relay, outbox, outcome, message);
         } else if (failure instanceof RequestRejected) {
             onRejection(instance, relay, outbox, outcome, message, String.valueOf(failure.getMessage()));
-        } else if (failure instanceof RequestForgotten && !ReplyStatus.HANDLED.equals(failure.getMessage())) {
-            outbox.onChallenge(message, Long.parseLong(String.valueOf(failure.getMessage())));
-        } else if (failure instanceof RequestForgotten) {
+        } else if (notice instanceof InboxNotice.Challenge challenge) {
+            outbox.onChallenge(message, challenge.token());
+        } else if (notice instanceof InboxNotice.AlreadyHandled) {
             outbox.onReply(message);
+        } else if (notice != null) {
+            relay.onDeliveryFailed(outbox, message, outcome, Objects.requireNonNull(failure.getCause()));
         } else {
             relay.onDeliveryFailed(outbox, message, outcome, failure);
         }

@@ -6,6 +6,7 @@ import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -41,7 +42,7 @@ final class RequestAdmission {
         if (delivery.key() instanceof SettlementQueryKey key) {
             DeliveryTracker tracker = instance.trackerIfPresent();
             if (tracker == null || tracker.isSettled(key)) {
-                delivery.replyTo().fail(ReplyStatus.FORGOTTEN, ReplyStatus.HANDLED);
+                delivery.replyTo().replyEncoded(FailureCodec.alreadyHandled());
             } else {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }

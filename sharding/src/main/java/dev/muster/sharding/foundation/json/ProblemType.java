@@ -47,13 +47,26 @@ public enum ProblemType {
         return title;
     }
 
-    /** Returns whether the request, or an earlier one with the same idempotency key, may have taken effect. */
+    /**
+     * Returns whether a problem of this type always means that the request, or an earlier one with the same idempotency
+     * key, may have taken effect.
+     */
     public boolean isOutcomeUnknown() {
         return isOutcomeUnknown;
     }
 
-    /** Returns the document's {@code outcome}: {@code unknown} or {@code not-applied}. */
+    /** Returns whether the outcome is unknown for a request whose handler has run and deferred its reply. */
+    public boolean canFollowDeferredReply() {
+        return this == OVERLOADED || this == UNAVAILABLE;
+    }
+
+    /** Returns the usual {@code outcome} of a document of this type. */
     public String outcome() {
-        return isOutcomeUnknown ? "unknown" : "not-applied";
+        return outcomeText(isOutcomeUnknown);
+    }
+
+    /** Returns the value of a document's {@code outcome}: {@code unknown} or {@code not-applied}. */
+    public static String outcomeText(boolean isUnknown) {
+        return isUnknown ? "unknown" : "not-applied";
     }
 }

@@ -1,8 +1,8 @@
 package dev.muster.sharding.foundation.observation;
 
 import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -133,7 +133,7 @@ public final class ObservedActivity {
             return Result.SUCCESS;
         } else if (failure instanceof RequestRejected) {
             return Result.REJECTED;
-        } else if (failure instanceof Overloaded || failure instanceof NotOwner) {
+        } else if (failure instanceof EntityException refusal && refusal.outcome() == RequestOutcome.NOT_APPLIED) {
             return Result.REFUSED;
         }
         return failure instanceof AskTimeout ? Result.TIMEOUT : Result.FAILED;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The serializable outcome of a request: the encoded value on success, and otherwise a failure status with a message.
  */
 public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
-    private static final int MAX_TEXT_LENGTH = 2000;
+    static final int MAX_TEXT_LENGTH = 2000;
 
     public EncodedReply {
         text = Unicode.truncate(text, MAX_TEXT_LENGTH);

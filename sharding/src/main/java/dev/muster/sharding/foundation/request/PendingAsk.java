@@ -2,6 +2,9 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
@@ -44,6 +47,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     private @Nullable Runnable beforeWaitAction;
 
     private volatile @Nullable Rejection rejection;
+
+    /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
+    private volatile boolean wasParked;
 
     /** The id that a reply from another node refers to; 0 if the request has not left this node. */
     private volatile long correlationId;
@@ -272,14 +278,22 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
 
     @Override
     public void fail(ReplyStatus status, String text) {
+        onAttemptFailed(status, FailureCodec.decode(status, text));
+    }
+
+    private void onAttemptFailed(ReplyStatus status, RequestFailure failure) {
         Rejection last = rejection;
-        if (status == ReplyStatus.NOT_YET) {
+        // After an earlier rejection, NOT_OWNER means that the shard is moving, possibly to an upgraded node.
+        if (status == ReplyStatus.NOT_YET || (status == ReplyStatus.NOT_OWNER && last != null)) {
+            if (failure.outcome() != RequestOutcome.NOT_APPLIED) {
+                wasParked = true;
+            }
+            String text = last == null || status == ReplyStatus.NOT_YET ? failure.message() : last.text();
             retryLater(new Rejection(text, last == null ? 1 : last.count() + 1));
-        } else if (status == ReplyStatus.NOT_OWNER
-                && last != null) { // The shard is moving, possibly to an upgraded node.
-            retryLater(new Rejection(last.text(), last.count() + 1));
+        } else if (failure.notice() != null) {
+            fail(new InboxNotice.Received(failure.notice(), failure.toException()));
         } else {
-            fail(status.toException(text));
+            fail(wasParked ? RequestFailure.afterParkedAttempt(failure.toException()) : failure.toException());
         }
     }
 
@@ -309,8 +323,14 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     }
 
     private EntityException retriesExhaustedException(Rejection last) {
-        return ReplyStatus.NOT_YET.toException(last.text() + "; nothing was done. The request was sent " + last.count()
-                + " times in " + elapsed().toMillis() + " ms; retry later");
+        String attempts = "The request was sent " + last.count() + " times in "
+                + elapsed().toMillis() + " ms";
+        return wasParked
+                ? EntityException.of(
+                        FailureReason.UNAVAILABLE,
+                        RequestOutcome.UNKNOWN,
+                        last.text() + "; the handler has run, so the outcome is unknown. " + attempts)
+                : new NotOwner(last.text() + "; nothing was done. " + attempts + "; retry later");
     }
 
     /** Fails the ask because no reply arrived. Returns false if it had already completed. */
@@ -330,12 +350,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() != ReplyStatus.SUCCESS) {
-            EntityException refusal = KeyRefusal.toException(answer);
-            if (refusal == null) {
-                fail(answer.status(), answer.text());
-            } else {
-                fail(refusal);
-            }
+            onAttemptFailed(answer.status(), FailureCodec.decode(answer));
             return;
         }
         recordReplySize(answer.value().size());
@@ -343,16 +358,18 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         try {
             value = isPoll() ? answer.value() : target.protocol().decodeReply(requestClass, answer.value());
         } catch (UnserializableMessage malformed) {
-            fail(new UnserializableMessage(
+            EntityException undecodable = EntityException.of(
+                    FailureReason.UNSERIALIZABLE,
+                    RequestOutcome.APPLIED,
                     target.protocol().name() + " [" + entityId + "] executed " + WireNames.displayName(requestClass)
-                            + ", but this node cannot decode the reply: " + malformed.getMessage(),
-                    malformed));
+                            + ", but this node cannot decode the reply: " + malformed.getMessage());
+            fail(undecodable.initCause(malformed));
             return;
         }
         succeed(value);
     }
 
-    private boolean fail(EntityException failure) {
+    private boolean fail(Throwable failure) {
         boolean isFirst = completeExceptionally(failure);
         release();
         return isFirst;

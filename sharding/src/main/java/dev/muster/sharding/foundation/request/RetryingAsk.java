@@ -1,11 +1,8 @@
 package dev.muster.sharding.foundation.request;
 
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestForgotten;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
@@ -35,8 +32,10 @@ public final class RetryingAsk<R> {
     private final Result<R> result;
     /** Needs no synchronization, because attempts never overlap. */
     private int failureCount;
-    /** The last failure after which the request may have been executed anyway. */
+    /** The last failure that left it open whether the request was executed. */
     private @Nullable Throwable lastAmbiguousFailure;
+    /** Whether the handler has run for an attempt, and has deferred a reply that never came. */
+    private boolean wasParked;
 
     /**
      * Creates an ask that retries for at most {@code totalTimeout}. {@code sendAttempt} makes one attempt with the
@@ -84,7 +83,11 @@ public final class RetryingAsk<R> {
             return;
         }
         failureCount++;
-        lastAmbiguousFailure = isAmbiguous(failure) ? failure : lastAmbiguousFailure;
+        if (isAmbiguous(failure)) {
+            lastAmbiguousFailure = failure;
+        } else if (failure instanceof EntityException typed && typed.outcome() == RequestOutcome.UNKNOWN) {
+            wasParked = true; // No other failure with an unknown outcome is retried.
+        }
         long delayNanos = AskBackoff.delayNanos(
                 failureCount,
                 deadlineNanos - asks.platform().nanoTime(),
@@ -99,34 +102,32 @@ public final class RetryingAsk<R> {
     /** Fails the ask. A failure that describes only the last attempt must not hide that an earlier one may have run. */
     private void giveUp(Throwable lastFailure) {
         Throwable ambiguous = lastAmbiguousFailure;
-        if (ambiguous == null || isAmbiguous(lastFailure) || coversEarlierAttempts(lastFailure)) {
-            result.completeExceptionally(lastFailure);
-        } else {
+        if (ambiguous != null && !isAmbiguous(lastFailure) && !coversEarlierAttempts(lastFailure)) {
             ambiguous.addSuppressed(lastFailure);
             result.completeExceptionally(ambiguous);
+        } else if (wasParked && lastFailure instanceof EntityException typed) {
+            result.completeExceptionally(RequestFailure.afterParkedAttempt(typed));
+        } else {
+            result.completeExceptionally(lastFailure);
         }
     }
 
     private static boolean isAmbiguous(Throwable failure) {
-        return failure instanceof AskTimeout || failure instanceof WriteFailed;
+        return failure instanceof EntityException typed
+                && (typed.reason() == FailureReason.TIMEOUT || typed.reason() == FailureReason.WRITE_FAILED);
     }
 
-    /**
-     * Returns whether the entity has answered for the key, and not only for one attempt. A key from the future is
-     * refused without a stored reply, so an earlier attempt that arrives late could still run. An entity that has failed
-     * may not even have read its stored replies.
-     */
     private static boolean coversEarlierAttempts(Throwable failure) {
-        return (failure instanceof RequestRejected && KeyRefusal.of(failure) != KeyRefusal.FROM_THE_FUTURE)
-                || failure instanceof RequestForgotten;
+        return failure instanceof EntityException typed && RequestFailure.coversEarlierAttempts(typed.reason());
     }
 
+    /** An overtaken request is not retried, because it would arrive out of order. */
     private static boolean isRetryable(Throwable failure) {
-        return failure instanceof AskTimeout
-                || (failure instanceof NotOwner
-                        && !String.valueOf(failure.getMessage()).endsWith(ReplyStatus.OVERTAKEN_SUFFIX))
-                || failure instanceof Overloaded
-                || failure instanceof WriteFailed;
+        return failure instanceof EntityException typed
+                && switch (typed.reason()) {
+                    case TIMEOUT, WRITE_FAILED, UNAVAILABLE, OVERLOADED -> true;
+                    default -> false;
+                };
     }
 
     /** The caller's future. It does not refer to the request once it is complete, because the caller may keep it. */

@@ -10,6 +10,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -216,7 +217,7 @@ final class SimulatedNetwork {
 
     private static String describe(Message message, EncodedReply reply) {
         if (reply.status() != ReplyStatus.SUCCESS) {
-            return reply.status().toException("").getClass().getSimpleName() + ": " + reply.text();
+            return FailureCodec.decode(reply).toException().getClass().getSimpleName() + ": " + reply.text();
         }
         TypeProtocol protocol = message.origin().protocol();
         Object value = protocol.decodeReply(

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.Counter;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
@@ -20,8 +22,8 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyRefusal;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -195,7 +197,7 @@ class StreamsTest {
         RequestFingerprint.Hash hash = new RequestFingerprint.Hash(1, 2);
         IdempotencyKey key = new IdempotencyKey("order-1", 17, new RequestFingerprint(hash, hash));
         right.takes(Taking.each((by, delivery) ->
-                delivery.replyTo().replyEncoded(KeyRefusal.REUSED.toReply(String.valueOf(delivery.key())))));
+                delivery.replyTo().replyEncoded(FailureCodec.keyReused(String.valueOf(delivery.key())))));
         PendingAsk<Long> ask = left.ask("c1", LONG);
         RequestDelivery plain = asking(ask, 1);
 
@@ -206,7 +208,7 @@ class StreamsTest {
                 .withThrowableThat()
                 .havingCause()
                 .withMessage(key.toString())
-                .matches(failure -> KeyRefusal.of(failure) == KeyRefusal.REUSED);
+                .matches(failure -> ((EntityException) failure).reason() == FailureReason.KEY_REUSED);
     }
 
     @Test

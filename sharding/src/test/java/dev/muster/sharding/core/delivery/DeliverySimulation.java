@@ -9,6 +9,8 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
@@ -257,7 +259,7 @@ final class DeliverySimulation {
             EncodedReply answer = deliveryState.findReplyIfDuplicate(key);
             boolean isDoubted = answer != null
                     && answer.status() == ReplyStatus.FORGOTTEN
-                    && !answer.text().equals(ReplyStatus.HANDLED);
+                    && FailureCodec.decode(answer).notice() instanceof InboxNotice.Challenge;
             if (answer == null || (fault == Fault.TRUSTS_OLD && isDoubted)) {
                 answer = business.handle(number, contentOf(message));
                 handled.add(new Handled(from.name, Integer.parseInt(message.tag())));
@@ -285,8 +287,8 @@ final class DeliverySimulation {
             List<Letter> next = isForgotten ? null : business.answered(number, contentOf(message), answer);
             if (next != null) {
                 send(next, List.of(new MessageSettled(message.number())));
-            } else if (isForgotten && !answer.text().equals(ReplyStatus.HANDLED)) {
-                outbox.onChallenge(underWay, Long.parseLong(answer.text()));
+            } else if (isForgotten && FailureCodec.decode(answer).notice() instanceof InboxNotice.Challenge challenge) {
+                outbox.onChallenge(underWay, challenge.token());
             } else {
                 outbox.onReply(underWay);
             }

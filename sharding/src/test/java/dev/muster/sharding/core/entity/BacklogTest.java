@@ -2,8 +2,10 @@ package dev.muster.sharding.core.entity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.ReplyStatus;
@@ -56,7 +58,9 @@ class BacklogTest {
         assertThat(pollAt(2 * SECOND - 1)).isNull();
 
         assertThat(pollAt(2 * SECOND)).isSameAs(read);
-        assertThat(failures.get(stalled)).endsWith(ReplyStatus.OVERTAKEN_SUFFIX);
+        assertThat(FailureCodec.decode(ReplyStatus.NOT_OWNER, failures.get(stalled))
+                        .reason())
+                .isEqualTo(FailureReason.OVERTAKEN);
     }
 
     @Test
@@ -138,7 +142,9 @@ class BacklogTest {
 
         RequestDelivery retry = add(once("Pay"), 4 * SECOND);
 
-        assertThat(failures.get(retry)).endsWith(ReplyStatus.OVERTAKEN_SUFFIX);
+        assertThat(FailureCodec.decode(ReplyStatus.NOT_OWNER, failures.get(retry))
+                        .reason())
+                .isEqualTo(FailureReason.OVERTAKEN);
         assertThat(backlog.isFinished()).isTrue();
     }
 

@@ -7,9 +7,11 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
@@ -58,17 +60,17 @@ class AskOutcomeTest {
 
     static List<EntityException> failuresOfOneAttempt() {
         return List.of(
-                new NotOwner("blocked" + ReplyStatus.OVERTAKEN_SUFFIX),
+                EntityException.of(FailureReason.OVERTAKEN, RequestOutcome.NOT_APPLIED, "blocked"),
                 new UnserializableMessage("the new owner cannot decode it"),
                 new EntityFailed("could not start: the store is unreachable"),
-                KeyRefusal.toException(KeyRefusal.FROM_THE_FUTURE.toReply("too early")));
+                EntityException.of(FailureReason.KEY_FROM_THE_FUTURE, RequestOutcome.NOT_APPLIED, "too early"));
     }
 
     static List<EntityException> answersForTheKey() {
         return List.of(
                 new RequestRejected("no"),
                 new RequestForgotten("too old"),
-                KeyRefusal.toException(KeyRefusal.REUSED.toReply("reused")));
+                EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.NOT_APPLIED, "reused"));
     }
 
     @ParameterizedTest
@@ -89,6 +91,49 @@ class AskOutcomeTest {
     @MethodSource("answersForTheKey")
     void an_answer_for_the_key_settles_the_earlier_attempts(EntityException last) {
         assertThat(failureOf(retry(new WriteFailed("lost"), last))).isSameAs(last);
+    }
+
+    @Test
+    void a_later_refusal_keeps_its_class_but_not_its_outcome_after_a_parked_attempt() {
+        EntityException parked = EntityException.of(FailureReason.OVERLOADED, RequestOutcome.UNKNOWN, "evicted");
+        EntityException last = EntityException.of(FailureReason.OVERTAKEN, RequestOutcome.NOT_APPLIED, "blocked");
+
+        assertThat(failureOf(retry(parked, last)))
+                .isInstanceOfSatisfying(
+                        NotOwner.class, failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+    }
+
+    @Test
+    void a_parked_request_whose_resend_is_refused_has_an_unknown_outcome() {
+        PendingAsk<String> ask = newReturnedAsk();
+
+        ask.fail(ReplyStatus.OVERLOADED, "full");
+
+        assertThat(failureOf(ask))
+                .isInstanceOfSatisfying(
+                        Overloaded.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+    }
+
+    @Test
+    void a_handler_that_rejects_the_resend_of_a_parked_request_has_the_last_word() {
+        PendingAsk<String> ask = newReturnedAsk();
+
+        ask.fail(ReplyStatus.REJECTED, "sold out");
+
+        assertThat(failureOf(ask))
+                .hasMessage("sold out")
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.NOT_APPLIED));
+    }
+
+    private static PendingAsk<String> newReturnedAsk() {
+        PendingAsk<String> ask = asks.newAsk(new RecordingTarget(), "id", String.class, LONG);
+        RequestDelivery delivery = new RequestDelivery("Type", "id", "request", ask);
+        ask.setDelivery(delivery);
+        ask.requestRetry(delivery, FailureCodec.returnText(delivery, FailureCodec.ReturnCause.STOPPED));
+        return ask;
     }
 
     @Test

@@ -1,0 +1,182 @@
+package dev.muster.sharding.foundation.request;
+
+import static dev.muster.sharding.RequestOutcome.NOT_APPLIED;
+import static dev.muster.sharding.RequestOutcome.UNKNOWN;
+
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.foundation.codec.Cbor;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates between typed failures and their form on the wire and in the store: a status, a text and a value.
+ *
+ * <p>The statuses are too coarse for some decisions, and earlier releases reject a status that they do not know. The
+ * finer distinctions therefore travel in the text or the value. <b>The texts in this class are part of the protocol and
+ * must never be reworded.</b> No other class may interpret the text of a failure.
+ *
+ * <p>Each marker counts only under its own status. A handler chooses the text of a {@link ReplyStatus#REJECTED} reply,
+ * so that text is never examined, and the distinctions between rejections are in the value, which a handler cannot set.
+ */
+public final class FailureCodec {
+    private static final byte KEY_REUSED = 1;
+    private static final byte KEY_FROM_THE_FUTURE = 2;
+
+    private static final String HANDLED = "handled";
+    private static final String NOTHING_DONE = "; nothing was done";
+    private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
+    private static final String EVICTED = " requests waiting for a deferred reply";
+    private static final Pattern PROBES = Pattern.compile(" \\[waits for ([0-9a-f]{1,16}(?: [0-9a-f]{1,16}){0,31})]$");
+
+    /** The wording of earlier releases, which is only decoded. */
+    private static final String LEGACY_EVICTED = " requests to answer later";
+
+    private static final List<String> LEGACY_RETURNS =
+            List.of("has not answered before it left memory", "cannot store yet what it would answer with");
+
+    /** The endings of the texts that return a parked request. Each follows the entity's label. */
+    private static final List<String> RETURN_ENDINGS = Stream.concat(
+                    Arrays.stream(ReturnCause.values()).map(cause -> cause.text), LEGACY_RETURNS.stream())
+            .flatMap(text -> Stream.of("] " + text, "] " + text + NOTHING_DONE))
+            .toList();
+
+    /** Why a request whose handler has run and deferred its reply is returned to its sender for a retry. */
+    public enum ReturnCause {
+        STOPPED("was stopped before it replied"),
+        WRITE_POSTPONED("cannot yet store the write that its reply depends on"),
+        WRITE_DISCARDED("has discarded the write that its reply depended on"),
+        SUPERSEDED("has received a later message");
+
+        private final String text;
+
+        ReturnCause(String text) {
+            this.text = text;
+        }
+    }
+
+    private FailureCodec() {}
+
+    public static EncodedReply keyReused(String text) {
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {KEY_REUSED}));
+    }
+
+    public static EncodedReply keyFromTheFuture(String text) {
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {KEY_FROM_THE_FUTURE}));
+    }
+
+    /** Encodes {@link InboxNotice.AlreadyHandled}. */
+    public static EncodedReply alreadyHandled() {
+        return EncodedReply.failure(ReplyStatus.FORGOTTEN, HANDLED);
+    }
+
+    /** Encodes {@link InboxNotice.Challenge}. */
+    public static EncodedReply challenge(long token) {
+        return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
+    }
+
+    /** Encodes {@link InboxNotice.ErasureBlocked}, with 1 to 32 probes. */
+    public static EncodedReply erasureBlocked(String text, List<Long> probes) {
+        String marker = probes.stream().map(Long::toHexString).collect(Collectors.joining(" ", " [waits for ", "]"));
+        return EncodedReply.failure(ReplyStatus.OVERLOADED, appendMarker(text, marker));
+    }
+
+    /** Encodes the failure of a parked request that has to make room for a newer one. */
+    public static EncodedReply evicted(String entityLabel, int limit, boolean isKeyed) {
+        return EncodedReply.failure(
+                ReplyStatus.OVERLOADED, entityLabel + " has more than " + limit + (isKeyed ? " keyed" : "") + EVICTED);
+    }
+
+    /** Returns the text of a {@link ReplyStatus#NOT_OWNER} reply with the reason {@link FailureReason#OVERTAKEN}. */
+    public static String overtakenText(String text) {
+        return appendMarker(text, OVERTAKEN);
+    }
+
+    /** Returns the text with which {@link ReplyTo#requestRetry} returns a parked request. */
+    public static String returnText(RequestDelivery parked, ReturnCause cause) {
+        return parked.label() + " " + cause.text;
+    }
+
+    /** Encodes a request for a retry for a caller that does not know {@link ReplyStatus#NOT_YET}. */
+    public static EncodedReply legacyRetry(String text) {
+        return EncodedReply.failure(ReplyStatus.NOT_OWNER, text + NOTHING_DONE);
+    }
+
+    /** Shortens the text if necessary, because a reply that is too long loses its end. */
+    private static String appendMarker(String text, String marker) {
+        return Unicode.truncate(text, EncodedReply.MAX_TEXT_LENGTH - marker.length()) + marker;
+    }
+
+    /** Decodes a reply that is not a success. */
+    public static RequestFailure decode(EncodedReply reply) {
+        return decode(reply.status(), reply.text(), reply.value());
+    }
+
+    /** Decodes a failure that has not left this node, and whose text has therefore not been shortened. */
+    public static RequestFailure decode(ReplyStatus status, String text) {
+        return decode(status, text, Cbor.EMPTY);
+    }
+
+    private static RequestFailure decode(ReplyStatus status, String text, Cbor value) {
+        return switch (status) {
+            case SUCCESS -> throw new AssertionError("SUCCESS is not a failure: " + text);
+            case REJECTED -> new RequestFailure(decodeRejection(value), NOT_APPLIED, text, null);
+            case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
+            case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
+            case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);
+            case OVERLOADED ->
+                new RequestFailure(
+                        FailureReason.OVERLOADED,
+                        unknownIf(text.endsWith(EVICTED) || text.endsWith(LEGACY_EVICTED)),
+                        text,
+                        decodeProbes(text));
+            case NOT_OWNER, NOT_YET ->
+                new RequestFailure(
+                        status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)
+                                ? FailureReason.OVERTAKEN
+                                : FailureReason.UNAVAILABLE,
+                        unknownIf(RETURN_ENDINGS.stream().anyMatch(text::endsWith)),
+                        text,
+                        null);
+            case FORGOTTEN -> new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, decodeForgotten(text));
+        };
+    }
+
+    private static RequestOutcome unknownIf(boolean wasParked) {
+        return wasParked ? UNKNOWN : NOT_APPLIED;
+    }
+
+    private static FailureReason decodeRejection(Cbor value) {
+        return switch (value.size() == 1 ? value.bytes()[0] : 0) {
+            case KEY_REUSED -> FailureReason.KEY_REUSED;
+            case KEY_FROM_THE_FUTURE -> FailureReason.KEY_FROM_THE_FUTURE;
+            default -> FailureReason.REJECTED;
+        };
+    }
+
+    private static @Nullable InboxNotice decodeProbes(String text) {
+        Matcher probes = PROBES.matcher(text);
+        return probes.find()
+                ? new InboxNotice.ErasureBlocked(Arrays.stream(probes.group(1).split(" "))
+                        .map(probe -> Long.parseUnsignedLong(probe, 16))
+                        .toList())
+                : null;
+    }
+
+    private static @Nullable InboxNotice decodeForgotten(String text) {
+        if (text.equals(HANDLED)) {
+            return new InboxNotice.AlreadyHandled();
+        }
+        try {
+            return new InboxNotice.Challenge(Long.parseLong(text));
+        } catch (NumberFormatException sentence) { // The reply to a caller whose idempotency key has expired.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.muster.sharding.foundation.request;
+
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failure of one attempt, as {@link FailureCodec} decodes it from a reply.
+ *
+ * @param message the text for the log; no decision depends on it
+ * @param notice not null if the failure is addressed to the sender's outbox
+ */
+public record RequestFailure(
+        FailureReason reason,
+        RequestOutcome outcome,
+        String message,
+        @Nullable InboxNotice notice) {
+
+    public EntityException toException() {
+        return EntityException.of(reason, outcome, message);
+    }
+
+    /** Returns whether the entity has answered for all attempts with the idempotency key, and not only for one. */
+    static boolean coversEarlierAttempts(FailureReason reason) {
+        // A key from the future is refused without a stored reply, so an earlier attempt that arrives late could still
+        // run. An entity that has failed may not even have read its stored replies.
+        return reason == FailureReason.REJECTED
+                || reason == FailureReason.KEY_REUSED
+                || reason == FailureReason.KEY_EXPIRED;
+    }
+
+    /** Returns the failure to report if the handler has run for an earlier attempt and has deferred its reply. */
+    public static EntityException afterParkedAttempt(EntityException last) {
+        if (last.outcome() != RequestOutcome.NOT_APPLIED || coversEarlierAttempts(last.reason())) {
+            return last;
+        }
+        return EntityException.of(
+                last.reason(),
+                RequestOutcome.UNKNOWN,
+                "The outcome is unknown, because the handler ran for an earlier attempt. The last attempt failed: "
+                        + last.getMessage());
+    }
+}
