@@ -37,7 +37,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * @param initialState the state before the first {@link #save}, and after {@link #forget}
      */
     protected DurableEntity(S initialState) {
-        behavior().initDurableState(initialState);
+        runtime().initDurableState(initialState);
     }
 
     /**
@@ -48,7 +48,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
     // The state is always the initial state, an argument of save, or a value decoded as S.
     @SuppressWarnings("unchecked")
     protected final S state() {
-        return (S) behavior().state();
+        return (S) runtime().state();
     }
 
     /**
@@ -61,7 +61,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      */
     @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
-        behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
+        runtime().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
@@ -75,7 +75,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      */
     @SuppressWarnings("unchecked") // The state is always an S.
     protected final <O> void downcastState(Class<O> oldType, Function<? super S, ? extends O> downcast) {
-        behavior().upcasts().addDowncast(DurableEntity.class, oldType, state -> downcast.apply((S) state));
+        runtime().addDowncast(DurableEntity.class, oldType, state -> downcast.apply((S) state));
     }
 
     /**
@@ -92,7 +92,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
         if (newState == null) {
             throw new IllegalArgumentException("the state to save must not be null");
         }
-        behavior().sideEffects().markWriteStarted();
+        runtime().markWriteStarted();
         return new Persisted<>(this, newState);
     }
 
@@ -102,7 +102,7 @@ public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends En
      * or {@link Persisted#thenDone} and return that effect. See {@link EventSourcedEntity#forget} for details.
      */
     protected final Persisted<S> forget() {
-        behavior().sideEffects().markWriteStarted();
+        runtime().markWriteStarted();
         return new Persisted<>(this);
     }
 }

@@ -1,24 +1,13 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.core.behavior.BehaviorOutput;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.PipeCalls;
-import dev.muster.sharding.core.behavior.PipeSink;
-import dev.muster.sharding.core.behavior.SideEffectCollector;
-import dev.muster.sharding.foundation.subscription.EntityTopic;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
-import dev.muster.sharding.foundation.threads.Drainable;
-import dev.muster.sharding.foundation.watch.UpdateLog;
-import java.time.Duration;
+import dev.muster.sharding.spi.EntityRuntime;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The base class of all entities. An entity is an object that is addressed by its type and id, runs on exactly one node
@@ -52,19 +41,11 @@ import org.jspecify.annotations.Nullable;
  * @param <E> the subclass itself
  */
 public abstract class Entity<E extends Entity<E>> {
-    private final EntityBehavior behavior;
-    private final Timers<E> timers;
+    private final EntityRuntime<E> runtime;
 
     /** Creates an entity without handlers. Muster creates instances through the factory of the {@link EntityType}. */
     protected Entity() {
-        behavior = new EntityBehavior(getClass().getSimpleName(), this::onActivate, this::onPassivate);
-        timers = new BehaviorTimers<>(behavior.sideEffects());
-        if (this instanceof Drainable drainable) {
-            behavior.setDrainable(drainable);
-        }
-        if (this instanceof UpdateLog.Owner topic) {
-            behavior.initDurableState(topic.newLog());
-        }
+        runtime = Wiring.newEntityRuntime(this, this::onActivate, this::onPassivate);
     }
 
     /**
@@ -75,11 +56,11 @@ public abstract class Entity<E extends Entity<E>> {
      * @param handler returns the {@link Effect} of the request; it runs on the entity's thread and should not block
      * @throws IllegalStateException if the type already has a handler, or the constructor has returned
      */
-    // The behavior calls a handler only with instances of the class that it was registered for.
+    // The runtime calls a handler only with instances of the class that it was registered for.
     @SuppressWarnings("unchecked")
     protected final <R, Q extends Request<E, R>> void on(
             Class<Q> type, Function<? super Q, ? extends Effect<R>> handler) {
-        behavior.handlers().addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+        runtime.addRequestHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
     }
 
     /**
@@ -101,7 +82,7 @@ public abstract class Entity<E extends Entity<E>> {
     @SuppressWarnings({"unchecked", "NullAway"})
     protected final <R, Q extends Request<?, R>> void onReply(
             Class<Q> messageType, BiFunction<? super Q, ? super R, Effect<Void>> handler) {
-        behavior.handlers().addReplyHandler(messageType, (message, reply) -> handler.apply((Q) message, (R) reply));
+        runtime.addReplyHandler(messageType, (message, reply) -> handler.apply((Q) message, (R) reply));
     }
 
     /**
@@ -117,11 +98,11 @@ public abstract class Entity<E extends Entity<E>> {
      * @param handler receives the message and the reason for the rejection
      * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
      */
-    // The behavior calls the handler only with messages of the class that it was registered for.
+    // The runtime calls the handler only with messages of the class that it was registered for.
     @SuppressWarnings("unchecked")
     protected final <Q extends Request<?, ?>> void onRejected(
             Class<Q> messageType, BiFunction<? super Q, String, Effect<Void>> handler) {
-        behavior.handlers().addRejectionHandler(messageType, (message, reason) -> handler.apply((Q) message, reason));
+        runtime.addRejectionHandler(messageType, (message, reason) -> handler.apply((Q) message, reason));
     }
 
     /**
@@ -150,7 +131,7 @@ public abstract class Entity<E extends Entity<E>> {
      */
     protected final <O, Q extends Request<E, ?>> void upcastRequest(
             Class<O> oldType, Class<Q> currentType, Function<? super O, ? extends Q> upcast) {
-        behavior.upcasts().addRequestUpcast(oldType, currentType, request -> upcast.apply(oldType.cast(request)));
+        runtime.addRequestUpcast(oldType, currentType, request -> upcast.apply(oldType.cast(request)));
     }
 
     /**
@@ -172,8 +153,7 @@ public abstract class Entity<E extends Entity<E>> {
      */
     protected final <Q extends Request<E, ?>, O> void downcastRequest(
             Class<Q> currentType, Class<O> oldType, Function<? super Q, ? extends O> downcast) {
-        behavior.upcasts()
-                .addRequestDowncast(currentType, oldType, request -> downcast.apply(currentType.cast(request)));
+        runtime.addRequestDowncast(currentType, oldType, request -> downcast.apply(currentType.cast(request)));
     }
 
     /** Returns an effect that replies with {@code value} and leaves the stored state unchanged. */
@@ -206,7 +186,7 @@ public abstract class Entity<E extends Entity<E>> {
      * simply complete.
      */
     protected final <R> Effect<R> replyLater(Waiting<R> waiting) {
-        behavior.sideEffects().deferReplyTo(waiting.replies());
+        runtime.deferReplyTo(waiting.replies());
         return new Effect.Later<>();
     }
 
@@ -216,7 +196,7 @@ public abstract class Entity<E extends Entity<E>> {
      * @throws IllegalStateException if called in the constructor, before the id has been assigned
      */
     protected final String id() {
-        return behavior.id();
+        return runtime.id();
     }
 
     /**
@@ -249,7 +229,7 @@ public abstract class Entity<E extends Entity<E>> {
      * @throws IllegalStateException if called in the constructor
      */
     protected final <T extends Entity<T>> EntityRef<T> entity(Class<T> type, String id) {
-        return behavior.reference(type, id);
+        return runtime.reference(type, id);
     }
 
     /**
@@ -261,7 +241,7 @@ public abstract class Entity<E extends Entity<E>> {
      */
     // Not final, because an existing subclass may already declare this method.
     protected <T> Topic<T> topic(String name, Class<T> type) {
-        return EntityTopic.of(name, type, id -> entity(TopicEntity.class, id));
+        return runtime.topic(name, type);
     }
 
     /**
@@ -282,7 +262,7 @@ public abstract class Entity<E extends Entity<E>> {
      * @throws IllegalStateException if called in the constructor
      */
     protected Instant now() { // Not final, because an existing subclass may already declare this method.
-        return behavior.now();
+        return runtime.now();
     }
 
     /**
@@ -290,7 +270,7 @@ public abstract class Entity<E extends Entity<E>> {
      * {@link Persisted#remind}.
      */
     protected final Timers<E> timers() {
-        return timers;
+        return runtime.timers();
     }
 
     /**
@@ -323,9 +303,7 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(stage, "the stage of a pipe must not be null");
-        behavior.sideEffects()
-                .addOutput(
-                        new BehaviorOutput.Pipe(pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure))));
+        runtime.pipe(stage, request, onFailure);
     }
 
     /**
@@ -371,18 +349,7 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(work, "the work of pipeBlocking must not be null");
-        behavior.sideEffects()
-                .addOutput(new BehaviorOutput.Pipe(
-                        pipe -> PipeCalls.startBlocking(pipe, work, forwardToPipe(pipe, request, onFailure))));
-    }
-
-    @SuppressWarnings("NullAway") // The value is null only if the user's work or stage produced null.
-    private <T> BiConsumer<@Nullable T, @Nullable Throwable> forwardToPipe(
-            PipeSink pipe,
-            Function<? super T, ? extends Request<E, ?>> request,
-            Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
-        return (value, failure) -> pipe.accept(
-                () -> failure == null ? request.apply(value) : onFailure.apply(PipeCalls.unwrapCause(failure)));
+        runtime.pipeBlocking(work, request, onFailure);
     }
 
     private static <E extends Entity<E>> Request<E, ?> rethrow(Throwable failure) {
@@ -404,26 +371,7 @@ public abstract class Entity<E extends Entity<E>> {
     protected void onPassivate() {}
 
     /** Returns the state machine through which the hosting node runs this entity. */
-    final EntityBehavior behavior() {
-        return behavior;
-    }
-
-    /** Implements {@link Timers} by recording each call as an output of the current handler. */
-    private record BehaviorTimers<E extends Entity<E>>(SideEffectCollector sideEffects) implements Timers<E> {
-        @Override
-        public void after(String key, Duration delay, Request<E, ?> request) {
-            boolean isOverdue = delay.isNegative(); // A deadline may have passed while the entity was passivated.
-            sideEffects.addOutput(new BehaviorOutput.Schedule(key, isOverdue ? Duration.ZERO : delay, request));
-        }
-
-        @Override
-        public void every(String key, Duration period, Request<E, ?> request) {
-            sideEffects.addOutput(new BehaviorOutput.Repeat(key, period, request));
-        }
-
-        @Override
-        public void cancel(String key) {
-            sideEffects.addOutput(new BehaviorOutput.Cancel(key));
-        }
+    final EntityRuntime<E> runtime() {
+        return runtime;
     }
 }

@@ -1,7 +1,6 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.testkit.KitHost;
-import dev.muster.sharding.testkit.PublishedMessages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,15 +34,10 @@ import java.util.function.Supplier;
  */
 public final class EntityKit<E extends Entity<E>> {
     private final List<Sent> sent = new ArrayList<>();
-    private final PublishedMessages published = new PublishedMessages();
     private final KitHost<E> host;
 
     private EntityKit(Supplier<E> factory, String id, EntitySettings settings) {
-        host = new KitHost<>(factory, id, settings, message -> {
-            if (!published.tryAccept(message)) {
-                sent.add(new Sent(message));
-            }
-        });
+        host = new KitHost<>(factory, id, settings, message -> sent.add(new Sent(message)));
     }
 
     /**
@@ -189,8 +183,7 @@ public final class EntityKit<E extends Entity<E>> {
      * @throws UnserializableMessage if a message was published with another type
      */
     public <T> List<T> published(String topic, Class<T> type) {
-        host.processQueuedInputs();
-        return published.decode(topic, type);
+        return host.published(topic, type);
     }
 
     /**

@@ -1,7 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.foundation.codec.WireNames;
 import java.util.function.Supplier;
 
 /**
@@ -21,17 +19,17 @@ public record EntityType<E extends Entity<E>>(Class<E> type, Supplier<E> factory
 
     /** Returns the type's stable wire name, which is part of each persistence id and each message. See {@link Wire}. */
     public String name() {
-        return WireNames.nameOf(type);
+        return Wiring.wireNameOf(type);
     }
 
     /** Creates an instance of the entity and returns its behavior, which has no id yet. */
-    EntityBehavior newBehavior() {
+    E newEntity() {
         E entity = factory.get();
         if (entity.getClass() != type) {
             throw new IllegalArgumentException("the factory of " + type.getSimpleName()
                     + " must return an instance of exactly that class, returned "
                     + entity.getClass().getName());
         }
-        return entity.behavior();
+        return entity;
     }
 }

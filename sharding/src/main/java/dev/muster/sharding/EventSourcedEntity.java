@@ -43,10 +43,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      *
      * @param initialState the state before the first event, and after {@link #forget}
      */
-    @SuppressWarnings(
-            "unchecked") // The behavior applies only events that were passed to persist(V...) or decoded as V.
+    @SuppressWarnings("unchecked") // The runtime applies only events that were passed to persist(V...) or decoded as V.
     protected EventSourcedEntity(S initialState) {
-        behavior().initEventSourced(initialState, (state, event) -> apply((S) state, (V) event));
+        runtime().initEventSourced(initialState, (state, event) -> apply((S) state, (V) event));
     }
 
     /**
@@ -56,7 +55,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      */
     @SuppressWarnings("unchecked") // The state is always the initial state, a result of apply, or a value decoded as S.
     protected final S state() {
-        return (S) behavior().state();
+        return (S) runtime().state();
     }
 
     /**
@@ -72,7 +71,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     @SafeVarargs
     @SuppressWarnings("varargs") // The array is only read.
     protected final Persisted<S> persist(V... events) {
-        behavior().sideEffects().markWriteStarted();
+        runtime().markWriteStarted();
         List<Object> eventList = List.copyOf(Arrays.asList(events));
         return new Persisted<>(this, eventList);
     }
@@ -94,7 +93,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * Erasing is idempotent, so the request can be sent again.
      */
     protected final Persisted<S> forget() {
-        behavior().sideEffects().markWriteStarted();
+        runtime().markWriteStarted();
         return new Persisted<>(this);
     }
 
@@ -118,7 +117,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      */
     @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcast(Class<O> oldType, Function<? super O, ? extends V> upcast) {
-        behavior().upcasts().addEventUpcast(oldType, event -> upcast.apply((O) event));
+        runtime().addEventUpcast(oldType, event -> upcast.apply((O) event));
     }
 
     /**
@@ -135,7 +134,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      */
     @SuppressWarnings("unchecked") // The decoder passes only instances of oldType to the function.
     protected final <O> void upcastState(Class<O> oldType, Function<? super O, ? extends S> upcast) {
-        behavior().upcasts().addStateUpcast(oldType, state -> upcast.apply((O) state));
+        runtime().addStateUpcast(oldType, state -> upcast.apply((O) state));
     }
 
     /**
@@ -159,7 +158,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     @SuppressWarnings("unchecked") // The function receives only events of currentType.
     protected final <N extends V, O> void downcast(
             Class<N> currentType, Class<O> oldType, Function<? super N, ? extends O> downcast) {
-        behavior().upcasts().addDowncast(currentType, oldType, event -> downcast.apply((N) event));
+        runtime().addDowncast(currentType, oldType, event -> downcast.apply((N) event));
     }
 
     /**
@@ -172,7 +171,7 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * @throws IllegalArgumentException if {@code version} is less than 1
      */
     protected final void applyVersion(int version) {
-        behavior().upcasts().setApplyVersion(version);
+        runtime().setApplyVersion(version);
     }
 
     /**

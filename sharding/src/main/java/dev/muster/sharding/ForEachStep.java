@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.workflow.Branches;
-import dev.muster.sharding.workflow.ItemBranches;
+import dev.muster.sharding.spi.ItemOptions;
+import dev.muster.sharding.spi.StepOptions;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  */
 public final class ForEachStep<P, I, R> {
     private final WorkflowStep<P, Void> step;
-    private final ItemBranches<P, I, R> items;
+    private final ItemOptions<P, I, R> items;
 
     /**
      * Stores the result of one item in the plan.
@@ -50,7 +50,7 @@ public final class ForEachStep<P, I, R> {
         WorkflowAction<?> apply(P plan, I item, UndoContext context);
     }
 
-    ForEachStep(WorkflowStep<P, Void> step, ItemBranches<P, I, R> items) {
+    ForEachStep(WorkflowStep<P, Void> step, ItemOptions<P, I, R> items) {
         this.step = step;
         this.items = items;
     }
@@ -63,9 +63,10 @@ public final class ForEachStep<P, I, R> {
      * @throws IllegalArgumentException if the limit is out of range
      */
     public ForEachStep<P, I, R> concurrency(int limit) {
-        if (limit < 1 || limit > Branches.MAX_CONCURRENCY) {
-            throw new IllegalArgumentException("the concurrency of the step ["
-                    + step.definition().name() + "] must be from 1 to " + Branches.MAX_CONCURRENCY + ", was " + limit);
+        if (limit < 1 || limit > StepOptions.MAX_CONCURRENCY) {
+            throw new IllegalArgumentException(
+                    "the concurrency of the step [" + step.definition().name() + "] must be from 1 to "
+                            + StepOptions.MAX_CONCURRENCY + ", was " + limit);
         }
         items.setConcurrency(limit);
         return this;

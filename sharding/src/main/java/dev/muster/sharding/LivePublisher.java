@@ -1,6 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.foundation.subscription.FunctionSubscriber;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;

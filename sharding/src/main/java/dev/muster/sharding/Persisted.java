@@ -1,15 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.core.behavior.AfterCommit;
-import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
-import dev.muster.sharding.core.delivery.Recurrence;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.spi.AfterCommit;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -93,8 +84,8 @@ public final class Persisted<S> {
      * @throws UnserializableMessage if the message cannot be encoded
      */
     public <T extends Entity<T>> Persisted<S> thenSend(EntityRef<T> to, Request<T, ?> message) {
-        OutboxTarget receiver = OutboxTarget.of(to);
-        return addToWrite(new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), ""));
+        entity.runtime().attachMessage(requireWrite(), to, message);
+        return this;
     }
 
     /**
@@ -117,7 +108,7 @@ public final class Persisted<S> {
      * @throws UnserializableMessage if this entity has no handler for the request, or it cannot be encoded
      */
     public Persisted<S> remind(String name, Duration delay, Request<?, ?> request) {
-        Instant now = entity.behavior().now();
+        Instant now = entity.runtime().now();
         if (delay.isNegative()) {
             return remindAt(name, now, request);
         }
@@ -132,7 +123,8 @@ public final class Persisted<S> {
      * @return this write
      */
     public Persisted<S> remindAt(String name, Instant time, Request<?, ?> request) {
-        return addToWrite(new Reminder(requireValidName(name), toDueMillis(time), encodeOwnRequest(request), ""));
+        entity.runtime().attachReminder(requireWrite(), name, toDueMillis(time), entity.self(), request);
+        return this;
     }
 
     /**
@@ -158,13 +150,8 @@ public final class Persisted<S> {
      * @throws IllegalArgumentException if the expression is invalid or never matches
      */
     public Persisted<S> remindEvery(String name, String cron, ZoneId zone, Request<?, ?> request) {
-        Instant now = entity.behavior().now();
-        Recurrence recurrence = Recurrence.fromCron(cron, zone, now);
-        return addToWrite(new Reminder(
-                requireValidName(name),
-                recurrence.nextAfter(now).toEpochMilli(),
-                encodeOwnRequest(request),
-                recurrence.toStoredText()));
+        entity.runtime().attachRecurringReminder(requireWrite(), name, cron, zone, entity.self(), request);
+        return this;
     }
 
     /**
@@ -174,30 +161,18 @@ public final class Persisted<S> {
      * @throws IllegalStateException if this write was created by {@code forget()}
      */
     public Persisted<S> cancelReminder(String name) {
-        return addToWrite(new ReminderRemoved(requireValidName(name)));
+        entity.runtime().attachReminderRemoval(requireWrite(), name);
+        return this;
     }
 
-    private Persisted<S> addToWrite(DeliveryEntry entry) {
+    private Object requireWrite() {
         Object write = events == null ? newState : events;
         if (write == null) {
             throw new IllegalStateException(
                     "forget() erases the outbox and all reminders, so it cannot be combined with "
                             + "thenSend(...) or reminders; store them in an earlier write");
         }
-        entity.behavior().sideEffects().attachToWrite(entry, write);
-        return this;
-    }
-
-    private EncodedValue encodeOwnRequest(Request<?, ?> request) {
-        return OutboxTarget.of(entity.self()).encodeRequest(request);
-    }
-
-    private static String requireValidName(String name) {
-        if (name.isEmpty() || name.length() > IdempotencyKey.MAX_LENGTH) {
-            throw new IllegalArgumentException("the name of a reminder must have 1 to " + IdempotencyKey.MAX_LENGTH
-                    + " characters, had " + name.length());
-        }
-        return Unicode.requireWellFormed("the name of a reminder", name);
+        return write;
     }
 
     /**

@@ -1,13 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.bridge.EntityTypeAccess;
-import dev.muster.sharding.cluster.release.RolloutCheck;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.foundation.codec.ProcessType;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.workflow.WorkflowDefinition;
-import dev.muster.sharding.workflow.WorkflowType;
+import dev.muster.sharding.bridge.TypeProtocols;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -15,12 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The serialization allow-list of a set of entity types: every request, reply, event and state that they may send or
@@ -32,29 +21,12 @@ import org.jspecify.annotations.Nullable;
 public final class ProtocolTable {
     private static final int HASH_BYTES = 8;
 
-    private final Map<String, TypeProtocol> types;
+    private final TypeProtocols types;
     private final List<String> entries;
 
-    static {
-        EntityTypeAccess.install(new EntityTypeAccess() {
-            @Override
-            public TypeProtocol protocolOf(ProtocolTable table, String typeName) {
-                return table.protocolOf(typeName);
-            }
-
-            @Override
-            public EntityBehavior newBehavior(EntityType<?> type) {
-                return type.newBehavior();
-            }
-        });
-    }
-
-    private ProtocolTable(Map<String, TypeProtocol> types) {
+    private ProtocolTable(TypeProtocols types) {
         this.types = types;
-        List<String> lines = new ArrayList<>();
-        types.values().forEach(type -> lines.addAll(type.protocolLines()));
-        lines.sort(null);
-        this.entries = List.copyOf(lines);
+        this.entries = types.protocolLines();
     }
 
     /**
@@ -65,17 +37,7 @@ public final class ProtocolTable {
      *     serialized, or a constructor throws; the message describes what to change
      */
     public static ProtocolTable of(List<EntityType<?>> types) {
-        Map<String, TypeProtocol> byName = new LinkedHashMap<>();
-        for (EntityType<?> type : types) {
-            EntityBehavior probe = instantiate(type);
-            TypeProtocol protocol =
-                    new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type));
-            if (byName.putIfAbsent(protocol.name(), protocol) != null) {
-                throw new IllegalArgumentException(
-                        "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
-            }
-        }
-        return new ProtocolTable(byName);
+        return new ProtocolTable(Wiring.describe(types));
     }
 
     /**
@@ -117,7 +79,7 @@ public final class ProtocolTable {
     public void requireRollout(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
         assertNoProblems(
-                RolloutCheck.findRolloutProblems(baseline, types.values()),
+                types.findRolloutProblems(baseline),
                 "this release cannot be rolled out over the release described in " + file);
     }
 
@@ -133,7 +95,7 @@ public final class ProtocolTable {
     public void requireRollback(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
         assertNoProblems(
-                RolloutCheck.findRollbackProblems(baseline, types.values()),
+                types.findRollbackProblems(baseline),
                 "this release cannot be rolled back to the release described in " + file);
     }
 
@@ -146,10 +108,10 @@ public final class ProtocolTable {
     private List<String> readOrCreateBaseline(Path file) {
         try {
             if (Files.notExists(file)) {
-                Files.write(file, schemaLines());
+                Files.write(file, types.schemaLines());
             }
             List<String> baseline = Files.readAllLines(file);
-            if (EntitySchema.parse(baseline).isEmpty() && !types.isEmpty()) {
+            if (types.lacksBaseline(baseline)) {
                 throw new AssertionError(
                         file + " has no protocol; delete it, and the next test run writes the protocol of "
                                 + "this release");
@@ -160,42 +122,7 @@ public final class ProtocolTable {
         }
     }
 
-    private List<String> schemaLines() {
-        return types.values().stream()
-                .flatMap(type -> type.schema().lines().stream())
-                .sorted()
-                .toList();
-    }
-
-    /** Returns the protocol of the entity type with the given wire name. */
-    TypeProtocol protocolOf(String name) {
-        TypeProtocol protocol = types.get(name);
-        if (protocol == null) {
-            throw new IllegalArgumentException("no entity type has the name [" + name + "]");
-        }
-        return protocol;
-    }
-
-    private static @Nullable ProcessType processOf(EntityType<?> type) {
-        if (!Workflow.class.isAssignableFrom(type.type())) {
-            return null;
-        }
-        WorkflowDefinition<?> definition = ((Workflow<?, ?>) type.factory().get()).definition();
-        try {
-            definition.validate();
-        } catch (IllegalStateException invalid) {
-            throw new IllegalArgumentException(invalid.getMessage(), invalid);
-        }
-        definition.warnAboutDefaults();
-        return new WorkflowType(type.type(), definition.stepNames());
-    }
-
-    private static EntityBehavior instantiate(EntityType<?> type) {
-        try {
-            return type.newBehavior();
-        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
-            throw new IllegalArgumentException(
-                    "the constructor of " + type.type().getSimpleName() + " failed: " + failure.getMessage(), failure);
-        }
+    TypeProtocols types() {
+        return types;
     }
 }

@@ -1,7 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.foundation.codec.CodecRoundTrip;
-import dev.muster.sharding.testkit.KitMessage;
+import dev.muster.sharding.spi.SentMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +26,9 @@ public final class Sent {
         ASK
     }
 
-    private final KitMessage message;
+    private final SentMessage message;
 
-    Sent(KitMessage message) {
+    Sent(SentMessage message) {
         this.message = message;
     }
 
@@ -63,7 +62,7 @@ public final class Sent {
      */
     public void reply(@Nullable Object value) {
         requireAwaitingReply();
-        message.replyFuture().complete(CodecRoundTrip.roundTripReply(request().getClass(), value));
+        message.reply(value);
     }
 
     /**
@@ -75,7 +74,7 @@ public final class Sent {
      */
     public void fail(EntityException failure) {
         requireAwaitingReply();
-        message.replyFuture().completeExceptionally(failure);
+        message.fail(failure);
     }
 
     /** Returns the kind, the receiver and the request, for use in assertion messages. */
@@ -85,7 +84,7 @@ public final class Sent {
     }
 
     private void requireAwaitingReply() {
-        if (kind() == Kind.TELL || message.replyFuture().isDone()) {
+        if (kind() == Kind.TELL || message.isAnswered()) {
             throw new IllegalStateException(this + " cannot be answered: it was "
                     + (kind() == Kind.TELL ? "sent with tell" : "answered already, or it has timed out"));
         }

@@ -1,35 +1,11 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.bridge.StoredEntityInspectors;
-import dev.muster.sharding.bridge.startup.StoreEventHistory;
-import dev.muster.sharding.cluster.routing.EntityRegion;
-import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
-import dev.muster.sharding.cluster.routing.ShardedRef;
-import dev.muster.sharding.cluster.routing.ShardingNode;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.delivery.ReplyRetentionReader;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.storage.RebuildLimiter;
-import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.ShardingStats;
-import dev.muster.sharding.foundation.codec.WireCodec;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.watch.EventHistory;
-import dev.muster.sharding.workflow.StuckWorkflows;
-import dev.muster.sharding.workflow.WorkflowEnvironment;
-import java.time.Instant;
-import java.util.ArrayList;
+import dev.muster.sharding.bridge.startup.NodeEntities;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -39,43 +15,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * offers the same operations. Thread safe.
  */
 public final class Sharding implements AutoCloseable {
+    private final NodeEntities entities;
 
-    private final ProtocolTable protocol;
-    private final Map<Class<?>, EntityRegion> regions;
-    private final ShardingStats counters;
-    private final ShardingNode node;
-    private final StuckWorkflows stuckWorkflows;
-
-    /**
-     * Provides the entities on a node with references to other entities, the system clock and the stuck-workflow
-     * registry.
-     */
-    private record NodeReferences(
-            Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows, EventHistory eventHistory)
-            implements WorkflowEnvironment {
-        @Override
-        public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
-            return ShardedRef.forEntitySender(requireRegion(regions, type), requireValidId(id), sender);
-        }
-
-        @Override
-        public Instant now() {
-            return Instant.now();
-        }
-
-        @Override
-        public Object currentThread() {
-            return Thread.currentThread();
-        }
-    }
-
-    private Sharding(
-            ProtocolTable protocol, Map<Class<?>, EntityRegion> regions, ShardingNode node, StuckWorkflows stuck) {
-        this.stuckWorkflows = stuck;
-        this.protocol = protocol;
-        this.regions = Map.copyOf(regions);
-        this.counters = node.counters();
-        this.node = node;
+    private Sharding(NodeEntities entities) {
+        this.entities = entities;
     }
 
     /**
@@ -108,45 +51,7 @@ public final class Sharding implements AutoCloseable {
             List<EntityType<?>> hosted,
             List<EntityType<?>> callOnly,
             ShardingSettings settings) {
-        List<EntityType<?>> types = new ArrayList<>(hosted);
-        types.addAll(callOnly);
-        ProtocolTable protocol = ProtocolTable.of(types);
-        ShardingNode node = ShardingNode.start(system.classicSystem());
-        Map<Class<?>, EntityRegion> regions = new ConcurrentHashMap<>();
-        StuckWorkflows stuck = new StuckWorkflows();
-        EntityEnvironment environment = new NodeReferences(regions, stuck, StoreEventHistory.of(system));
-        RebuildLimiter rebuildLimiter = new RebuildLimiter();
-        OutboxSender outboxSender = new ShardedOutboxSender(node);
-        for (EntityType<?> type : types) {
-            EntityTypeContext typeContext = new EntityTypeContext(
-                    protocol.protocolOf(type.name()),
-                    type::newBehavior,
-                    type.settings(),
-                    ProtocolRegistry.of(system).messageLimit(),
-                    environment,
-                    ProtocolRegistry.of(system).rollout(type.name()),
-                    node,
-                    outboxSender,
-                    ReplyRetentionReader.read(system.settings().config()),
-                    rebuildLimiter);
-            if (hosted.isEmpty()) {
-                ProtocolRegistry.of(system).registerOutsideRelease(typeContext.protocol());
-            } else {
-                ProtocolRegistry.of(system).register(typeContext.protocol());
-            }
-            regions.put(
-                    type.type(),
-                    hosted.contains(type)
-                            ? node.startHosting(typeContext, settings)
-                            : node.startCalling(typeContext, settings));
-            StoredEntityInspectors.of(system).register(typeContext);
-        }
-        node.coordinateUnhostedTypes(settings);
-        if (!types.isEmpty()) {
-            // Warms up the codec in the background while the node joins the cluster.
-            system.executionContext().execute(WireCodec::warmUp);
-        }
-        return new Sharding(protocol, regions, node, stuck);
+        return new Sharding(NodeEntities.start(system, hosted, callOnly, settings));
     }
 
     /**
@@ -157,7 +62,7 @@ public final class Sharding implements AutoCloseable {
      *     not valid Unicode
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id));
+        return entities.entity(type, id);
     }
 
     /**
@@ -166,8 +71,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node, or the id is invalid
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
-        return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id))
-                .events();
+        return entities.eventsOf(type, id);
     }
 
     /**
@@ -180,9 +84,7 @@ public final class Sharding implements AutoCloseable {
      *     not valid Unicode
      */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return requireRegion(regions, type)
-                .ownerOf(requireValidId(id))
-                .thenApply(address -> address.flatMap(node::memberAt));
+        return entities.where(type, id);
     }
 
     /**
@@ -190,41 +92,17 @@ public final class Sharding implements AutoCloseable {
      * requires that it has joined a cluster. Once true, the result stays true.
      */
     public boolean isReady() {
-        return regions.values().stream().filter(EntityRegion::isHosting).allMatch(EntityRegion::isRegistered);
+        return entities.isReady();
     }
 
     /** Returns how many shards this node currently hosts, keyed by entity type name. Call-only types are omitted. */
     public SortedMap<String, Integer> localShards() {
-        SortedMap<String, Integer> counts = new TreeMap<>();
-        regions.values().stream()
-                .filter(EntityRegion::isHosting)
-                .forEach(region -> counts.put(region.typeContext().protocol().name(), region.localShardCount()));
-        return counts;
+        return entities.localShards();
     }
 
     /** Returns a snapshot of this node's entity counters. */
     public ShardingCounters counters() {
-        return new ShardingCounters(
-                counters.activeEntities.sum(),
-                counters.failures.sum(),
-                counters.failedWrites.sum(),
-                counters.malformedFrames.sum(),
-                counters.unserializableMessages.sum(),
-                counters.overloads.sum(),
-                deliveryCounters());
-    }
-
-    private DeliveryCounters deliveryCounters() {
-        return new DeliveryCounters(
-                counters.misroutedRequests.sum(),
-                counters.fencedRequests.sum(),
-                counters.undeliveredRequests.sum(),
-                counters.expiredAsks.sum() + counters.lostAsks.sum(),
-                counters.unsentRequests.sum() + counters.unsentReplies.sum(),
-                counters.lostOnStreams.sum(),
-                regions.values().stream()
-                        .mapToLong(EntityRegion::heldMessageCount)
-                        .sum());
+        return entities.counters();
     }
 
     /**
@@ -234,7 +112,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<HotEntity> hot(Class<?> type) {
-        return requireRegion(regions, type).hotEntities();
+        return entities.hot(type);
     }
 
     /**
@@ -244,7 +122,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<UnansweredMessages> unanswered(Class<?> type) {
-        return requireRegion(regions, type).unansweredMessages();
+        return entities.unanswered(type);
     }
 
     /**
@@ -252,7 +130,7 @@ public final class Sharding implements AutoCloseable {
      * node.
      */
     public long unansweredMessages() {
-        return counters.unansweredMessages.sum();
+        return entities.unansweredMessages();
     }
 
     /**
@@ -263,19 +141,12 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node
      */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
-        return stuckWorkflows.findByType(storedName(type), Instant.now());
+        return entities.stuck(type);
     }
 
     /** Returns the number of stuck workflows on this node, keyed by workflow type name. See {@link #stuck}. */
     public SortedMap<String, Integer> stuckWorkflows() {
-        SortedMap<String, Integer> counts = new TreeMap<>();
-        regions.forEach((type, region) -> {
-            if (Workflow.class.isAssignableFrom(type) && region.isHosting()) {
-                String name = region.typeContext().typeName();
-                counts.put(name, stuckWorkflows.findByType(name, Instant.now()).size());
-            }
-        });
-        return counts;
+        return entities.stuckWorkflows();
     }
 
     /**
@@ -284,7 +155,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node
      */
     public List<ShardView> shards(Class<?> type) {
-        return requireRegion(regions, type).shardViews();
+        return entities.shards(type);
     }
 
     /**
@@ -294,7 +165,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node
      */
     public String storedName(Class<?> type) {
-        return requireRegion(regions, type).typeContext().protocol().name();
+        return entities.storedName(type);
     }
 
     /**
@@ -307,7 +178,7 @@ public final class Sharding implements AutoCloseable {
      * @throws UnserializableMessage if the payload is not an event of that type
      */
     public Object storedEvent(Class<?> type, Object stored) {
-        return requireRegion(regions, type).typeContext().createStorage().decodeEvent(stored);
+        return entities.storedEvent(type, stored);
     }
 
     /**
@@ -315,7 +186,7 @@ public final class Sharding implements AutoCloseable {
      * stored replies, outbox messages and reminders, which event readers should skip.
      */
     public boolean isStoredEvent(Object stored) {
-        return !(stored instanceof StoredDeliveryState);
+        return entities.isStoredEvent(stored);
     }
 
     /**
@@ -323,23 +194,10 @@ public final class Sharding implements AutoCloseable {
      * that run the same release and register the same types.
      */
     public ProtocolTable protocol() {
-        return protocol;
+        return entities.protocol();
     }
 
     /** Does nothing. The entities stop during the coordinated shutdown of the actor system. */
     @Override
     public void close() {}
-
-    private static EntityRegion requireRegion(Map<Class<?>, EntityRegion> regions, Class<?> type) {
-        EntityRegion region = regions.get(type);
-        if (region == null) {
-            throw new IllegalArgumentException(
-                    type.getSimpleName() + " is not an entity type of this node; register it before the node starts");
-        }
-        return region;
-    }
-
-    private static String requireValidId(String id) {
-        return EntityName.requireValidId(id);
-    }
 }

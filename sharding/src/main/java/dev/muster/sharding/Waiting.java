@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.spi.WaitingReplies;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The caller's ask timeout still applies. If the entity is passivated, moves or restarts before it replies, Muster
- * sends it the request again. One instance holds at most {@value DeferredReplyQueue#MAX_WAITING} requests; when another
+ * sends it the request again. One instance holds at most {@value WaitingReplies#MAX_WAITING} requests; when another
  * arrives, the oldest fails with {@link Overloaded}.
  *
  * <p>A request with an idempotency key, or an outbox message, waits only once however often it is resent, and its reply
- * is stored before it is sent. An entity holds at most {@value DeferredReplyQueue#MAX_KEYED} of these in addition.
+ * is stored before it is sent. An entity holds at most {@value WaitingReplies#MAX_KEYED} of these in addition.
  *
  * <p>This class is not thread safe. Use it only from the entity's own handlers.
  *
  * @param <R> the reply type of the requests
  */
 public final class Waiting<R> {
-    private final DeferredReplyQueue replies = new DeferredReplyQueue();
+    private final WaitingReplies replies = Wiring.newWaitingReplies();
 
     /** Creates an empty group. */
     public Waiting() {}
@@ -58,7 +58,7 @@ public final class Waiting<R> {
         return replies.size();
     }
 
-    DeferredReplyQueue replies() {
+    WaitingReplies replies() {
         return replies;
     }
 }

@@ -1,20 +1,14 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.spi.ItemOptions;
+import dev.muster.sharding.spi.SignalCase;
+import dev.muster.sharding.spi.StepOptions;
 import dev.muster.sharding.spi.StoresState;
+import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowStart;
-import dev.muster.sharding.workflow.Branches;
-import dev.muster.sharding.workflow.ItemBranches;
-import dev.muster.sharding.workflow.ParallelBranches;
-import dev.muster.sharding.workflow.StepAction;
-import dev.muster.sharding.workflow.StepDefinition;
-import dev.muster.sharding.workflow.WorkflowDefinition;
-import dev.muster.sharding.workflow.WorkflowHost;
-import dev.muster.sharding.workflow.WorkflowRunner;
-import dev.muster.sharding.workflow.saga.ParentLink;
-import dev.muster.sharding.workflow.saga.Saga;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.sharding.spi.WorkflowSteps;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -61,8 +55,8 @@ import java.util.function.Function;
  */
 @StoresState
 public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
-    private final WorkflowDefinition<P> definition = new WorkflowDefinition<>(getClass());
-    private final WorkflowRunner<P> runner = new WorkflowRunner<>(behavior(), new RunnerHost(), definition);
+    private final WorkflowSteps<P> definition = Wiring.newWorkflowSteps(getClass());
+    private final WorkflowRuntime<P> runner = Wiring.newWorkflowRuntime(runtime(), new RunnerHost(), definition);
 
     @Wire("Workflow.Start")
     record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus>, WorkflowStart<P> {}
@@ -166,14 +160,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(
                 StartChild.class,
                 start -> runner.onStartAsChild(
-                        ((StartChild<W, P>) start).plan(),
-                        new ParentLink(start.parentType(), start.parentId(), start.depth(), false, false)));
+                        ((StartChild<W, P>) start).plan(), start.parentType(), start.parentId(), start.depth()));
         addHandler(ChildEnded.class, end -> runner.inputs().onChildEnded(end.childId(), end.isUndone(), end.reason()));
         addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason(), undo.mayComplete()));
         addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
-        behavior().initDurableState(runner.initialState());
-        behavior().handlers().setTaggedReplyHandler(runner);
     }
 
     /**
@@ -181,7 +172,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * generic record.
      */
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
-        behavior().handlers().addRequestHandler(type, request -> handler.apply(type.cast(request)));
+        runtime().addRequestHandler(type, request -> handler.apply(type.cast(request)));
     }
 
     /**
@@ -313,7 +304,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException if the name is empty or already in use, or the constructor has returned
      */
     protected final <R> WorkflowStep<P, R> step(String name, Function<? super P, WorkflowAction<R>> action) {
-        return registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.ACTION, action), name);
+        return registerStep(new WorkflowStep<>(definition, name, WorkflowGraph.Kind.ACTION, action), name);
     }
 
     /**
@@ -338,7 +329,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *     constructor has returned
      */
     protected final <Q extends Request<W, Void>> WorkflowStep<P, Q> waitFor(String name, Class<Q> signalType) {
-        return registerWait(name, List.of(new StepDefinition.SignalCase<>(signalType, null, null)));
+        return registerWait(name, List.of(new SignalCase<>(signalType, null, null)));
     }
 
     /**
@@ -363,16 +354,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     @SafeVarargs
     protected final WorkflowStep<P, Request<W, Void>> waitForAny(String name, WorkflowSignal<P, ?>... signals) {
-        List<StepDefinition.SignalCase<P>> cases = new ArrayList<>();
+        List<SignalCase<P>> cases = new ArrayList<>();
         for (WorkflowSignal<P, ?> signal : signals) {
             cases.add(signal.toCase());
         }
-        if (cases.isEmpty()
-                || cases.stream()
-                                .map(StepDefinition.SignalCase::type)
-                                .distinct()
-                                .count()
-                        < cases.size()) {
+        if (cases.isEmpty() || cases.stream().map(SignalCase::type).distinct().count() < cases.size()) {
             throw new IllegalStateException(
                     "the step [" + name + "] must wait for at least one signal, and for each type only once");
         }
@@ -385,13 +371,16 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return new WorkflowSignal<>(signalType);
     }
 
-    private <R> WorkflowStep<P, R> registerWait(String name, List<StepDefinition.SignalCase<P>> signals) {
+    private <R> WorkflowStep<P, R> registerWait(String name, List<SignalCase<P>> signals) {
         WorkflowStep<P, R> step = registerStep(
                 new WorkflowStep<>(
-                        name, WorkflowGraph.Kind.WAIT, plan -> new WorkflowAction<>(new StepAction.AwaitSignal())),
+                        definition,
+                        name,
+                        WorkflowGraph.Kind.WAIT,
+                        plan -> new WorkflowAction<>(Wiring.actions().awaitSignal())),
                 name);
-        for (StepDefinition.SignalCase<P> signal : signals) {
-            if (!behavior().handledRequestTypes().contains(signal.type())) {
+        for (SignalCase<P> signal : signals) {
+            if (!runtime().hasRequestHandler(signal.type())) {
                 addHandler(signal.type(), value -> runner.onSignal((Request<?, ?>) value));
             } else if (signal.keep() == null || !definition.isSharedSignal(signal.type())) {
                 throw new IllegalStateException(
@@ -413,7 +402,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException if the constructor has returned
      */
     protected void acceptSignalsBeforeStart(Duration retention) {
-        behavior().handlers().requireInConstructor("acceptSignalsBeforeStart(...)");
+        runtime().requireInConstructor("acceptSignalsBeforeStart(...)");
         if (retention.isNegative() || retention.isZero()) {
             throw new IllegalArgumentException("the retention of early signals must be positive, was " + retention);
         }
@@ -439,13 +428,13 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         if (declared.isEmpty()) {
             throw new IllegalStateException("the step [" + name + "] must list the steps that it can choose");
         }
-        WorkflowStep<P, Void> step = new WorkflowStep<>(name, WorkflowGraph.Kind.CHOICE, plan -> {
+        WorkflowStep<P, Void> step = new WorkflowStep<>(definition, name, WorkflowGraph.Kind.CHOICE, plan -> {
             String target = choice.apply(plan);
             if (target == null || !declared.contains(target)) {
                 throw new IllegalStateException(
                         "the step [" + name + "] must choose one of " + declared + ", chose [" + target + "]");
             }
-            return new WorkflowAction<>(new StepAction.Choice(target));
+            return new WorkflowAction<>(Wiring.actions().choose(target));
         });
         registerStep(step, name).definition().setChoices(declared);
     }
@@ -472,21 +461,21 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     @SafeVarargs
     protected final WorkflowStep<P, Void> parallel(String name, WorkflowStep<P, ?>... branches) {
-        Map<String, StepDefinition<P, ?>> byName = new LinkedHashMap<>();
+        Map<String, StepOptions<P, ?>> byName = new LinkedHashMap<>();
         for (WorkflowStep<P, ?> branch : branches) {
-            StepDefinition<P, ?> declared = branch.definition();
+            StepOptions<P, ?> declared = branch.definition();
             if (!definition.claimBranch(declared) || byName.putIfAbsent(declared.name(), declared) != null) {
                 throw new IllegalStateException("[" + declared.name() + "] in the step [" + name
                         + "] must be created with branch(...), used once, and have its own name");
             }
         }
-        if (byName.isEmpty() || byName.size() > Branches.MAX_CONCURRENCY) {
-            throw new IllegalStateException("the step [" + name + "] must have 1 to " + Branches.MAX_CONCURRENCY
+        if (byName.isEmpty() || byName.size() > StepOptions.MAX_CONCURRENCY) {
+            throw new IllegalStateException("the step [" + name + "] must have 1 to " + StepOptions.MAX_CONCURRENCY
                     + " branches, had " + byName.size());
         }
-        WorkflowStep<P, Void> step =
-                registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.PARALLEL, plan -> nothing()), name);
-        step.definition().setBranches(new ParallelBranches<>(List.copyOf(byName.values())));
+        WorkflowStep<P, Void> step = registerStep(
+                new WorkflowStep<>(definition, name, WorkflowGraph.Kind.PARALLEL, plan -> nothing()), name);
+        step.definition().setParallelBranches(byName.values());
         return step;
     }
 
@@ -499,11 +488,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException if the name is empty, or the constructor has returned
      */
     protected <R> WorkflowStep<P, R> branch(String name, Function<? super P, WorkflowAction<R>> action) {
-        behavior().handlers().requireInConstructor("the branch [" + name + "]");
+        runtime().requireInConstructor("the branch [" + name + "]");
         if (Unicode.requireWellFormed("the name of a branch", name).isEmpty()) {
             throw new IllegalStateException("the name of a branch must not be empty");
         }
-        WorkflowStep<P, R> branch = new WorkflowStep<>(name, WorkflowGraph.Kind.ACTION, action);
+        WorkflowStep<P, R> branch = new WorkflowStep<>(definition, name, WorkflowGraph.Kind.ACTION, action);
         definition.addBranch(branch.definition());
         return branch;
     }
@@ -528,16 +517,15 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
             Function<? super P, ? extends Collection<? extends I>> items,
             Function<? super I, String> key,
             BiFunction<? super P, ? super I, WorkflowAction<R>> action) {
-        WorkflowStep<P, Void> step =
-                registerStep(new WorkflowStep<>(name, WorkflowGraph.Kind.FOR_EACH, plan -> nothing()), name);
-        ItemBranches<P, I, R> branches = new ItemBranches<>(
-                step.definition(), items, key, (plan, item) -> step.unwrap("forEach", action.apply(plan, item)));
-        step.definition().setBranches(branches);
+        WorkflowStep<P, Void> step = registerStep(
+                new WorkflowStep<>(definition, name, WorkflowGraph.Kind.FOR_EACH, plan -> nothing()), name);
+        ItemOptions<P, I, R> branches = step.definition()
+                .setItemBranches(items, key, (plan, item) -> step.unwrap("forEach", action.apply(plan, item)));
         return new ForEachStep<>(step, branches);
     }
 
     private <R> WorkflowStep<P, R> registerStep(WorkflowStep<P, R> step, String name) {
-        behavior().handlers().requireInConstructor("the step [" + name + "]");
+        runtime().requireInConstructor("the step [" + name + "]");
         Unicode.requireWellFormed("the name of a step", name);
         if (name.isEmpty() || !definition.addStep(step.definition())) {
             throw new IllegalStateException(getClass().getSimpleName() + " must have only one step with the name ["
@@ -547,7 +535,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     }
 
     private static String sanitizeReason(String reason) {
-        return Unicode.truncate(Objects.requireNonNullElse(reason, ""), Saga.MAX_REASON_LENGTH);
+        return Unicode.truncate(Objects.requireNonNullElse(reason, ""), WorkflowRuntime.MAX_REASON_LENGTH);
     }
 
     /**
@@ -560,7 +548,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws IllegalStateException if the constructor has returned
      */
     protected final void forgetAfter(Duration duration) {
-        behavior().handlers().requireInConstructor("forgetAfter(...)");
+        runtime().requireInConstructor("forgetAfter(...)");
         definition.setRetention(duration);
     }
 
@@ -573,8 +561,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @throws UnserializableMessage if the request cannot be encoded
      */
     protected final <E extends Entity<E>, R> WorkflowAction<R> ask(Class<E> type, String id, Request<E, R> request) {
-        OutboxTarget to = OutboxTarget.of(entity(type, id));
-        return new WorkflowAction<>(new StepAction.Ask(to.entityName(), request, to.encodeRequest(request)));
+        return new WorkflowAction<>(Wiring.actions().ask(entity(type, id), request));
     }
 
     /**
@@ -593,7 +580,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      *     on the workflow's thread and must not block; see {@link #callBlocking}
      */
     protected final <R> WorkflowAction<R> call(Function<String, ? extends CompletionStage<R>> service) {
-        return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.call(service)));
+        return new WorkflowAction<>(Wiring.actions().call(service));
     }
 
     /**
@@ -613,7 +600,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     // Not final, because an existing subclass may already declare this method.
     protected <R> WorkflowAction<R> callBlocking(BlockingService<R> service) {
         Objects.requireNonNull(service, "the service of callBlocking must not be null");
-        return new WorkflowAction<>(new StepAction.Call(attempt -> attempt.callBlocking(service)));
+        return new WorkflowAction<>(Wiring.actions().callBlocking(service));
     }
 
     /**
@@ -628,11 +615,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected <C extends Workflow<C, Q>, Q> WorkflowAction<Q> child(Class<C> type, Q plan) {
         Objects.requireNonNull(plan, "the plan of a workflow must not be null");
-        OutboxTarget target = OutboxTarget.of(entity(type, id()));
-        String ownType = OutboxTarget.of(self()).entityName().type();
-        return new WorkflowAction<>(new StepAction.StartChild(
-                target.entityName().type(),
-                depth -> target.encodeRequest(new StartChild<C, Q>(plan, ownType, id(), depth))));
+        return new WorkflowAction<>(Wiring.actions()
+                .startChild(
+                        entity(type, id()),
+                        self(),
+                        (ownType, depth) -> new StartChild<C, Q>(plan, ownType, id(), depth)));
     }
 
     /**
@@ -643,7 +630,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      */
     protected final WorkflowAction<Void> pause(Duration duration) {
         return new WorkflowAction<>(
-                new StepAction.Pause(Objects.requireNonNull(duration, "the time of a pause must not be null")));
+                Wiring.actions().pause(Objects.requireNonNull(duration, "the time of a pause must not be null")));
     }
 
     /**
@@ -652,7 +639,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * {@link WorkflowStep#when} instead.
      */
     protected final <R> WorkflowAction<R> nothing() {
-        return new WorkflowAction<>(new StepAction.Nothing());
+        return new WorkflowAction<>(Wiring.actions().nothing());
     }
 
     /**
@@ -662,7 +649,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
-        return new WorkflowAction<>(new StepAction.Refuse(sanitizeReason(reason)));
+        return new WorkflowAction<>(Wiring.actions().refuse(sanitizeReason(reason)));
     }
 
     /**
@@ -675,7 +662,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         return runner.plan();
     }
 
-    final WorkflowDefinition<P> definition() {
+    final WorkflowSteps<P> definition() {
         return definition;
     }
 
@@ -685,7 +672,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         runner.resume();
     }
 
-    /** Gives the {@link WorkflowRunner} access to this workflow's protected and package-private members. */
+    /** Gives the {@link WorkflowRuntime} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
         public void sendRetryToSelf() {
@@ -703,14 +690,14 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
-        public Persisted<WorkflowState<P>> prepareSave(WorkflowState<P> state) {
-            behavior().sideEffects().markWriteStarted();
+        public <S> Persisted<S> prepareSave(S state) {
+            runtime().markWriteStarted();
             return new Persisted<>(Workflow.this, state);
         }
 
         @Override
-        public Persisted<WorkflowState<P>> prepareErase() {
-            behavior().sideEffects().markWriteStarted();
+        public Persisted<?> prepareErase() {
+            runtime().markWriteStarted();
             return new Persisted<>(Workflow.this);
         }
 

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.workflow.StepAction;
+import dev.muster.sharding.spi.DeclaredAction;
 
 /**
  * The action that a step function or compensation of a {@link Workflow} returns for Muster to perform. Create one with
@@ -11,13 +11,13 @@ import dev.muster.sharding.workflow.StepAction;
  */
 @SuppressWarnings("UnusedTypeParameter") // R ties a step's action to the result type of its keep function.
 public final class WorkflowAction<R> {
-    private final StepAction action;
+    private final DeclaredAction action;
 
-    WorkflowAction(StepAction action) {
+    WorkflowAction(DeclaredAction action) {
         this.action = action;
     }
 
-    StepAction action() {
+    DeclaredAction action() {
         return action;
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.workflow.StepDefinition;
+import dev.muster.sharding.spi.SignalCase;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +42,7 @@ public final class WorkflowSignal<P, Q> {
         return this;
     }
 
-    StepDefinition.SignalCase<P> toCase() {
-        return new StepDefinition.SignalCase<>(
-                type, (plan, signal) -> updatePlan.apply(plan, type.cast(signal)), target);
+    SignalCase<P> toCase() {
+        return new SignalCase<>(type, (plan, signal) -> updatePlan.apply(plan, type.cast(signal)), target);
     }
 }

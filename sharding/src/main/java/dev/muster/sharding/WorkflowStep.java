@@ -1,7 +1,8 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.workflow.StepAction;
-import dev.muster.sharding.workflow.StepDefinition;
+import dev.muster.sharding.spi.DeclaredAction;
+import dev.muster.sharding.spi.StepOptions;
+import dev.muster.sharding.spi.WorkflowSteps;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
@@ -31,11 +32,15 @@ public final class WorkflowStep<P, R> {
     private static final Duration MAX_BACKOFF = Duration.ofMillis(Long.MAX_VALUE);
 
     private final String name;
-    private final StepDefinition<P, R> definition;
+    private final StepOptions<P, R> definition;
 
-    WorkflowStep(String name, WorkflowGraph.Kind kind, Function<? super P, WorkflowAction<R>> action) {
+    WorkflowStep(
+            WorkflowSteps<P> steps,
+            String name,
+            WorkflowGraph.Kind kind,
+            Function<? super P, WorkflowAction<R>> action) {
         this.name = name;
-        this.definition = new StepDefinition<>(name, kind, plan -> unwrap("step", action.apply(plan)));
+        this.definition = steps.newStep(name, kind, plan -> unwrap("step", action.apply(plan)));
     }
 
     /**
@@ -240,11 +245,11 @@ public final class WorkflowStep<P, R> {
         return this;
     }
 
-    StepDefinition<P, R> definition() {
+    StepOptions<P, R> definition() {
         return definition;
     }
 
-    StepAction unwrap(String declaringMethod, @Nullable WorkflowAction<?> action) {
+    DeclaredAction unwrap(String declaringMethod, @Nullable WorkflowAction<?> action) {
         if (action == null) {
             throw new IllegalStateException("the function of " + declaringMethod + "(...) for [" + name
                     + "] returned null; return nothing() if there is nothing to do");

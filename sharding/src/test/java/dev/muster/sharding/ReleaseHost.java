@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -134,7 +135,7 @@ final class ReleaseHost<E extends Entity<E>> {
         };
         this.typeContext = new EntityTypeContext(
                 TestProtocols.of(type),
-                type::newBehavior,
+                () -> EntityTypeAccess.get().newBehavior(type),
                 type.settings(),
                 new MessageLimit(1 << 20, "of this test"),
                 none,

@@ -81,7 +81,7 @@ final class Scripted extends Workflow<Scripted, Scripted.Plan> {
     Scripted(Consumer<Scripted> steps, Consumer<String> onPassivate) {
         this.onPassivate = onPassivate;
         steps.accept(this);
-        if (!behavior().handledRequestTypes().contains(Note.class)) {
+        if (!runtime().hasRequestHandler(Note.class)) {
             on(Note.class, note -> reject("no step waits for a note"));
         }
         on(GetText.class, asked -> reply(plan().text()));

@@ -8,6 +8,6 @@ public final class TestProtocols {
     private TestProtocols() {}
 
     public static TypeProtocol of(EntityType<?> type) {
-        return ProtocolTable.of(List.of(type)).protocolOf(type.name());
+        return ProtocolTable.of(List.of(type)).types().get(type.name());
     }
 }

@@ -23,7 +23,7 @@ class WorkflowSignalRacesTest {
 
         Review(Consumer<Review> steps) {
             steps.accept(this);
-            if (!behavior().handledRequestTypes().contains(Decline.class)) {
+            if (!runtime().hasRequestHandler(Decline.class)) {
                 on(Decline.class, decline -> reject("no step waits for this"));
             }
         }

@@ -112,7 +112,8 @@ class WritesDuringRolloutTest {
         rollout.update(
                 ProtocolTable.of(List.of(
                                 new EntityType<>(FormerDiary.class, FormerDiary::new, EntitySettings.defaults())))
-                        .protocolOf("Diary")
+                        .types()
+                        .get("Diary")
                         .schema(),
                 true);
     }

@@ -2,14 +2,16 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.workflow.WorkflowDefinition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the simulation the package-private parts of the API that a host of entities needs. {@link ProtocolTable}
- * installs the implementation when it is loaded, so it is available to all code that has a table.
+ * Gives the hosts of entities the package-private parts of the API. The API package installs the implementation before
+ * it creates a {@link ProtocolTable}, so it is available to all code that has a table.
  */
 public abstract class EntityTypeAccess {
     private static volatile @Nullable EntityTypeAccess instance;
@@ -25,4 +27,6 @@ public abstract class EntityTypeAccess {
     public abstract TypeProtocol protocolOf(ProtocolTable table, String typeName);
 
     public abstract EntityBehavior newBehavior(EntityType<?> type);
+
+    public abstract WorkflowDefinition<?> definitionOf(Workflow<?, ?> workflow);
 }

@@ -23,6 +23,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.spi.SentMessage;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
@@ -70,6 +71,7 @@ public final class KitHost<E extends Entity<E>> {
     private final VirtualScheduler scheduler;
     private final TypeProtocol protocol;
     private final StubbedEntities otherEntities;
+    private final PublishedMessages published = new PublishedMessages();
     private final ExactWakeups wakeups;
     private final KitStoreView store;
     /** The responses and repeated asks that wait for a call that processes them. */
@@ -90,12 +92,19 @@ public final class KitHost<E extends Entity<E>> {
      *     returns
      */
     @SuppressWarnings("unchecked") // An instance of E has the class of E.
-    public KitHost(Supplier<E> factory, String id, EntitySettings settings, Consumer<KitMessage> onSent) {
+    public KitHost(Supplier<E> factory, String id, EntitySettings settings, Consumer<SentMessage> onSent) {
         E first = factory.get();
         this.type = (Class<E>) first.getClass();
         this.id = id;
         this.settings = settings;
-        this.otherEntities = new StubbedEntities(onSent, queuedInputs::add, settings.askTimeout());
+        this.otherEntities = new StubbedEntities(
+                message -> {
+                    if (!published.tryAccept(message)) {
+                        onSent.accept(message);
+                    }
+                },
+                queuedInputs::add,
+                settings.askTimeout());
         this.wakeups = new ExactWakeups();
         Queue<E> unused = new ArrayDeque<>(List.of(first));
         AtomicBoolean hasStarted = new AtomicBoolean();
@@ -169,6 +178,12 @@ public final class KitHost<E extends Entity<E>> {
     /** Processes queued responses and pipe results. */
     public void processQueuedInputs() {
         process(this::settle);
+    }
+
+    /** Returns the messages that the entity has published to a topic. */
+    public <T> List<T> published(String topic, Class<T> messageType) {
+        processQueuedInputs();
+        return published.decode(topic, messageType);
     }
 
     /** Advances virtual time. If a handler fails, the clock stops at that moment. */

@@ -1,8 +1,11 @@
 package dev.muster.sharding.testkit;
 
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
+import dev.muster.sharding.foundation.codec.CodecRoundTrip;
+import dev.muster.sharding.spi.SentMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request that the entity under test has sent, together with the future of its reply. Tests see it as a {@link Sent}.
  */
-public final class KitMessage {
+final class KitMessage implements SentMessage {
     private final Class<?> type;
     private final String id;
     private final Object request;
@@ -24,23 +27,42 @@ public final class KitMessage {
         this.kind = kind;
     }
 
+    @Override
     public Class<?> type() {
         return type;
     }
 
+    @Override
     public String id() {
         return id;
     }
 
+    @Override
     public Object request() {
         return request;
     }
 
+    @Override
     public Kind kind() {
         return kind;
     }
 
-    public CompletableFuture<@Nullable Object> replyFuture() {
+    @Override
+    public boolean isAnswered() {
+        return replyFuture.isDone();
+    }
+
+    @Override
+    public void reply(@Nullable Object value) {
+        replyFuture.complete(CodecRoundTrip.roundTripReply(request.getClass(), value));
+    }
+
+    @Override
+    public void fail(EntityException failure) {
+        replyFuture.completeExceptionally(failure);
+    }
+
+    CompletableFuture<@Nullable Object> replyFuture() {
         return replyFuture;
     }
 

@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /** Stands in for all topics. It accepts and keeps what the entity under test publishes. Not thread safe. */
-public final class PublishedMessages {
+final class PublishedMessages {
     private final Map<String, List<TopicEntity.Publish>> byTopic = new HashMap<>();
 
     /** Accepts a request if it is addressed to a topic, and returns whether it was. */
-    public boolean tryAccept(KitMessage message) {
+    boolean tryAccept(KitMessage message) {
         if (!(message.request() instanceof TopicEntity.Publish publish)) {
             return false;
         }
@@ -26,7 +26,7 @@ public final class PublishedMessages {
     }
 
     /** Returns the messages of a topic in order, as a subscriber with the given type decodes them. */
-    public <T> List<T> decode(String topic, Class<T> type) {
+    <T> List<T> decode(String topic, Class<T> type) {
         Objects.requireNonNull(topic, "the name of the topic must not be null");
         String typeName = WireCodec.versionedTypeName(type);
         TypeCodec codec = TypeCodec.of(type);

@@ -4,10 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The declaration of the branches of a {@code parallel} or {@code forEach} step. */
-public interface Branches<P> {
-    /** The highest number of branches of one step that run at the same time. */
-    int MAX_CONCURRENCY = 100;
-
+interface Branches<P> {
     /** Returns the action that starts the branches, or a refusal if the plan's items are invalid. May run user code. */
     StepAction start(P plan);
 

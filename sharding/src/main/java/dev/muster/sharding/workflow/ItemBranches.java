@@ -2,8 +2,9 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.ForEachStep;
-import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.WorkflowGraph;
+import dev.muster.sharding.spi.DeclaredAction;
+import dev.muster.sharding.spi.ItemOptions;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -19,42 +20,40 @@ import org.jspecify.annotations.Nullable;
  * The branches of a {@code forEach} step, one for each item of a collection in the plan. Only the items' keys are
  * stored. Each function looks its item up in the current plan, so a release may change the order of the collection.
  */
-public final class ItemBranches<P, I, R> implements Branches<P> {
+final class ItemBranches<P, I, R> implements Branches<P>, ItemOptions<P, I, R> {
     private static final int MAX_ITEMS = 1000;
     private static final int MAX_KEY_LENGTH = 200;
 
     private final StepDefinition<P, ?> step;
     private final Function<? super P, ? extends Collection<? extends I>> items;
     private final Function<? super I, String> keyOf;
-    private final BiFunction<P, I, StepAction> action;
+    private final BiFunction<P, I, DeclaredAction> action;
     private ForEachStep.@Nullable KeepFunction<P, I, R> keepFunction;
     private @Nullable Compensation<P, I> compensation;
     private int concurrency = 10;
 
-    /** Returns the action that reverses one item. */
-    public interface Compensation<P, I> {
-        StepAction apply(P plan, I item, UndoContext context);
-    }
-
-    public ItemBranches(
+    ItemBranches(
             StepDefinition<P, ?> step,
             Function<? super P, ? extends Collection<? extends I>> items,
             Function<? super I, String> keyOf,
-            BiFunction<P, I, StepAction> action) {
+            BiFunction<P, I, DeclaredAction> action) {
         this.step = step;
         this.items = items;
         this.keyOf = keyOf;
         this.action = action;
     }
 
+    @Override
     public void setConcurrency(int limit) {
         concurrency = limit;
     }
 
+    @Override
     public void setKeepFunction(ForEachStep.KeepFunction<P, I, R> function) {
         keepFunction = function;
     }
 
+    @Override
     public void setCompensation(Compensation<P, I> function) {
         compensation = function;
     }

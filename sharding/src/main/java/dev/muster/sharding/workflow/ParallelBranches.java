@@ -1,10 +1,11 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.spi.StepOptions;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The named branches of a {@code parallel} step, which all run at once. */
-public record ParallelBranches<P>(List<StepDefinition<P, ?>> declared) implements Branches<P> {
+record ParallelBranches<P>(List<StepDefinition<P, ?>> declared) implements Branches<P> {
     @Override
     public StepAction start(P plan) {
         return new StepAction.StartBranches(
@@ -21,7 +22,7 @@ public record ParallelBranches<P>(List<StepDefinition<P, ?>> declared) implement
 
     @Override
     public int concurrency() {
-        return MAX_CONCURRENCY;
+        return StepOptions.MAX_CONCURRENCY;
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.util.Objects;

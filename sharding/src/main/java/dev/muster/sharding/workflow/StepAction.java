@@ -3,6 +3,7 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.WorkflowAction;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.spi.DeclaredAction;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import java.time.Duration;
 import java.util.List;
@@ -10,7 +11,11 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /** The action that a step function or compensation function returned. Users see it as a {@link WorkflowAction}. */
-public sealed interface StepAction {
+public sealed interface StepAction extends DeclaredAction {
+    static StepAction of(DeclaredAction action) {
+        return (StepAction) action;
+    }
+
     /** Returns the kind of input that the workflow waits for once it has started this action. */
     default AwaitedInput awaitedInput() {
         if (this instanceof Ask

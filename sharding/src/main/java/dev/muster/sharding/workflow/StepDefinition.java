@@ -5,10 +5,15 @@ import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.WorkflowGraph.Kind;
 import dev.muster.sharding.WorkflowStep;
+import dev.muster.sharding.spi.DeclaredAction;
+import dev.muster.sharding.spi.ItemOptions;
+import dev.muster.sharding.spi.SignalCase;
+import dev.muster.sharding.spi.StepOptions;
 import dev.muster.sharding.workflow.saga.StepEdges;
 import dev.muster.sharding.workflow.saga.StepPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * The functions and options of one workflow step or branch. The workflow's constructor sets them through
  * {@link WorkflowStep}.
  */
-public final class StepDefinition<P, R> {
+public final class StepDefinition<P, R> implements StepOptions<P, R> {
     private static final int DEFAULT_ATTEMPTS = 10;
     private static final Duration DEFAULT_BACKOFF = Duration.ofSeconds(1);
 
@@ -33,8 +38,8 @@ public final class StepDefinition<P, R> {
 
     private final String name;
     private final Kind kind;
-    private final Function<P, StepAction> stepFunction;
-    private @Nullable BiFunction<P, UndoContext, StepAction> compensation;
+    private final Function<P, DeclaredAction> stepFunction;
+    private @Nullable BiFunction<P, UndoContext, DeclaredAction> compensation;
     private @Nullable BiFunction<? super P, ? super R, ? extends P> keepFunction;
     private @Nullable Predicate<? super P> condition;
     private int maxAttempts = DEFAULT_ATTEMPTS;
@@ -49,18 +54,7 @@ public final class StepDefinition<P, R> {
     private List<SignalCase<P>> signals = List.of();
     private @Nullable Branches<P> branches;
 
-    /**
-     * One signal that a step waits for.
-     *
-     * @param keep null for the signal of a {@code waitFor} step, which only the step's own function receives
-     * @param target null for the step's usual successor
-     */
-    public record SignalCase<P>(
-            Class<?> type,
-            @Nullable BiFunction<P, Object, P> keep,
-            @Nullable String target) {}
-
-    public StepDefinition(String name, Kind kind, Function<P, StepAction> stepFunction) {
+    StepDefinition(String name, Kind kind, Function<P, DeclaredAction> stepFunction) {
         this.name = name;
         this.kind = kind;
         this.stepFunction = stepFunction;
@@ -81,32 +75,39 @@ public final class StepDefinition<P, R> {
         return definition;
     }
 
-    public void setCompensation(@Nullable BiFunction<P, UndoContext, StepAction> compensation) {
+    @Override
+    public void setCompensation(@Nullable BiFunction<P, UndoContext, DeclaredAction> compensation) {
         this.compensation = compensation;
     }
 
+    @Override
     public void setKeepFunction(BiFunction<? super P, ? super R, ? extends P> keepFunction) {
         this.keepFunction = keepFunction;
     }
 
+    @Override
     public void setCondition(Predicate<? super P> condition) {
         this.condition = condition;
     }
 
+    @Override
     public void setRetry(int maxAttempts, Duration firstBackoff) {
         this.maxAttempts = maxAttempts;
         this.firstBackoff = firstBackoff;
     }
 
+    @Override
     public void addNoEffectType(Class<? extends Throwable> type) {
         noEffectTypes = new ArrayList<>(noEffectTypes);
         noEffectTypes.add(type);
     }
 
+    @Override
     public void allowUndoOfUnknownOutcome() {
         canUndoUnknownOutcome = true;
     }
 
+    @Override
     public void setRepeatsOnRetry(boolean repeats) {
         repeatsOnRetry = repeats;
     }
@@ -117,31 +118,49 @@ public final class StepDefinition<P, R> {
         return repeatsOnRetry;
     }
 
+    @Override
     public void setTimeout(Duration timeout) {
         this.timeout = timeout;
     }
 
+    @Override
     public void setNext(String target) {
         next = target;
     }
 
+    @Override
     public void setChoices(List<String> targets) {
         choices = List.copyOf(targets);
     }
 
+    @Override
     public void addDetour(Cause cause, String target) {
         detours = new TreeMap<>(detours);
         detours.put(cause, target);
     }
 
+    @Override
     public void setSignals(List<SignalCase<P>> cases) {
         signals = List.copyOf(cases);
         choices =
                 cases.stream().map(SignalCase::target).filter(Objects::nonNull).toList();
     }
 
-    public void setBranches(Branches<P> branches) {
-        this.branches = branches;
+    @Override
+    public void setParallelBranches(Collection<StepOptions<P, ?>> declared) {
+        branches = new ParallelBranches<>(declared.stream()
+                .<StepDefinition<P, ?>>map(branch -> (StepDefinition<P, ?>) branch)
+                .toList());
+    }
+
+    @Override
+    public <I, T> ItemOptions<P, I, T> setItemBranches(
+            Function<? super P, ? extends Collection<? extends I>> items,
+            Function<? super I, String> keyOf,
+            BiFunction<P, I, DeclaredAction> action) {
+        ItemBranches<P, I, T> itemBranches = new ItemBranches<>(this, items, keyOf, action);
+        branches = itemBranches;
+        return itemBranches;
     }
 
     void copyCallOptionsFrom(StepDefinition<P, ?> step) {
@@ -150,6 +169,7 @@ public final class StepDefinition<P, R> {
         canUndoUnknownOutcome = step.canUndoUnknownOutcome;
     }
 
+    @Override
     public String name() {
         return name;
     }
@@ -227,7 +247,7 @@ public final class StepDefinition<P, R> {
         if (checksCondition && condition != null && !condition.test(plan)) {
             return new StepAction.ConditionFalse();
         }
-        return branches == null ? stepFunction.apply(plan) : branches.start(plan);
+        return branches == null ? StepAction.of(stepFunction.apply(plan)) : branches.start(plan);
     }
 
     /** Evaluates only the condition or the choice. Returns {@code Nothing} for a step that would act. */
@@ -235,7 +255,7 @@ public final class StepDefinition<P, R> {
         if (condition != null && !condition.test(plan)) {
             return new StepAction.ConditionFalse();
         }
-        return kind == Kind.CHOICE ? stepFunction.apply(plan) : new StepAction.Nothing();
+        return kind == Kind.CHOICE ? StepAction.of(stepFunction.apply(plan)) : new StepAction.Nothing();
     }
 
     StepAction runCompensationFunction(P plan, UndoContext context) {
@@ -243,7 +263,7 @@ public final class StepDefinition<P, R> {
             throw new IllegalStateException(
                     "the step [" + name + "] had no branches when it ran, so this release cannot compensate it");
         }
-        return compensation == null ? new StepAction.Nothing() : compensation.apply(plan, context);
+        return compensation == null ? new StepAction.Nothing() : StepAction.of(compensation.apply(plan, context));
     }
 
     // The result has the type R that the step's action declares, and is null only for Void.

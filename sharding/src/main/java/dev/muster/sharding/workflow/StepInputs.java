@@ -8,6 +8,7 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
@@ -31,7 +32,7 @@ import org.slf4j.Logger;
  * <p>To process a result or a changed step outside the current handler, the workflow sends itself
  * {@link Workflow#retry}. Unlike the {@code Due} reminder, that request is harmless if it arrives late or twice.
  */
-public final class StepInputs<P> {
+public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     private final WorkflowContext<P> context;
@@ -99,6 +100,7 @@ public final class StepInputs<P> {
     }
 
     /** Fails the current step if it is overdue by the deadline that this release declares. */
+    @Override
     public Effect<Void> onStepDeadline(int stepTurn) {
         SagaProgress progress = main.progress();
         if (stepTurn != progress.turn() || progress.phase() != SagaPhase.RUNNING) {
@@ -176,6 +178,7 @@ public final class StepInputs<P> {
         }
     }
 
+    @Override
     public Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected) {
         StepRun<P> run = transition.findRun(tag);
         if (run == null) {
@@ -301,6 +304,7 @@ public final class StepInputs<P> {
     }
 
     /** Handles the report of a child that has completed or has been undone. */
+    @Override
     public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason) {
         BranchRun<P> branch = transition.activeBranches().stream()
                 .filter(candidate ->

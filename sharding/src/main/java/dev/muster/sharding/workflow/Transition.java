@@ -5,6 +5,7 @@ import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.Decisions;
@@ -295,8 +296,7 @@ final class Transition<P> {
      * Completes the current step with a signal, or makes the workflow stuck. Returns whether the step has completed.
      */
     boolean applySignal(Object signal) {
-        StepDefinition.SignalCase<P> signalCase =
-                Objects.requireNonNull(main.definition()).findSignalCase(signal);
+        SignalCase<P> signalCase = Objects.requireNonNull(main.definition()).findSignalCase(signal);
         String failure = signalCase == null
                 ? "the step no longer waits for the signal that was stored for it"
                 : keep(main, signal).failure();

@@ -10,6 +10,7 @@ import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;

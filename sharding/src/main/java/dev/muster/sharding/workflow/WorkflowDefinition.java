@@ -6,6 +6,10 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowGraph.Edge;
 import dev.muster.sharding.WorkflowGraph.Kind;
+import dev.muster.sharding.spi.DeclaredAction;
+import dev.muster.sharding.spi.SignalCase;
+import dev.muster.sharding.spi.StepOptions;
+import dev.muster.sharding.spi.WorkflowSteps;
 import dev.muster.sharding.workflow.saga.StepEdges;
 import dev.muster.sharding.workflow.saga.StepGraph;
 import dev.muster.sharding.workflow.saga.StepPolicy;
@@ -18,13 +22,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Everything that a workflow's constructor declares. */
-public final class WorkflowDefinition<P> {
+public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     private final Class<?> workflowClass;
@@ -40,25 +45,32 @@ public final class WorkflowDefinition<P> {
         this.workflowClass = workflowClass;
     }
 
-    /** Appends a step. Returns false if a step with the same name already exists. */
-    public boolean addStep(StepDefinition<P, ?> step) {
-        return steps.putIfAbsent(step.name(), step) == null;
+    @Override
+    public <R> StepOptions<P, R> newStep(String name, Kind kind, Function<P, DeclaredAction> stepFunction) {
+        return new StepDefinition<>(name, kind, stepFunction);
     }
 
-    /** Records a branch, which a {@code parallel} step must then claim. */
-    public void addBranch(StepDefinition<P, ?> branch) {
-        unusedBranches.add(branch);
+    @Override
+    public boolean addStep(StepOptions<P, ?> step) {
+        return steps.putIfAbsent(step.name(), (StepDefinition<P, ?>) step) == null;
     }
 
-    /** Returns false if the argument is not a branch, or already belongs to a step. */
-    public boolean claimBranch(StepDefinition<P, ?> branch) {
+    @Override
+    public void addBranch(StepOptions<P, ?> branch) {
+        unusedBranches.add((StepDefinition<P, ?>) branch);
+    }
+
+    @Override
+    public boolean claimBranch(StepOptions<P, ?> branch) {
         return unusedBranches.remove(branch);
     }
 
+    @Override
     public void setRetention(Duration duration) {
         retention = duration;
     }
 
+    @Override
     public void setEarlySignalRetention(Duration duration) {
         earlySignalRetention = duration;
     }
@@ -91,7 +103,7 @@ public final class WorkflowDefinition<P> {
                 .toList();
     }
 
-    /** Returns whether only {@code waitForAny} steps use a type of signal, in which case another may share it. */
+    @Override
     public boolean isSharedSignal(Class<?> signalType) {
         List<StepDefinition<P, ?>> waiting = stepsWaitingFor(signalType);
         return !waiting.isEmpty()
@@ -226,7 +238,7 @@ public final class WorkflowDefinition<P> {
         }
     }
 
-    /** Validates the declarations and returns their public description. */
+    @Override
     public WorkflowGraph describeGraph() {
         validate();
         List<WorkflowGraph.Step> nodes = new ArrayList<>();
@@ -248,7 +260,7 @@ public final class WorkflowDefinition<P> {
     private void addEdges(StepDefinition<P, ?> step, Set<Edge> edges) {
         String successor = graph().successorOf(step.name());
         StepEdges declared = step.toPolicy().edges();
-        for (StepDefinition.SignalCase<P> signal : step.signals()) {
+        for (SignalCase<P> signal : step.signals()) {
             edges.add(new Edge(
                     step.name(),
                     Objects.requireNonNullElse(signal.target(), successor),

@@ -5,6 +5,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.NextStep;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Handles one request that intervenes in a workflow: a retry, a skip or an undo, by an operator or by the parent. */
-public final class WorkflowRepairs<P> {
+public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
     private final WorkflowContext<P> context;
@@ -36,6 +37,7 @@ public final class WorkflowRepairs<P> {
         this.progress = saga.progress();
     }
 
+    @Override
     public Effect<WorkflowStatus> onRetry() {
         boolean isChanged = false;
         for (StepRun<P> run : transition.activeRuns()) {
@@ -72,6 +74,7 @@ public final class WorkflowRepairs<P> {
     }
 
     /** Skips a step or branch. The workflow continues at {@code target}, or at the only successor if that is null. */
+    @Override
     public Effect<WorkflowStatus> onSkip(String step, @Nullable String target) {
         List<? extends StepRun<P>> runs = findRuns(step);
         if (runs.isEmpty()) {
@@ -205,6 +208,7 @@ public final class WorkflowRepairs<P> {
                 .toList();
     }
 
+    @Override
     public Effect<WorkflowStatus> onUndo(String reason) {
         if (progress.phase() == SagaPhase.NEW || progress.phase() == SagaPhase.DONE) {
             return reject("cannot be undone");
@@ -237,6 +241,7 @@ public final class WorkflowRepairs<P> {
         }
     }
 
+    @Override
     public Effect<WorkflowStatus> onUndoAssumingNoEffect(String step, String reason) {
         List<? extends StepRun<P>> unresolved =
                 findRuns(step).stream().filter(this::hasUnknownOutcome).toList();
@@ -280,6 +285,7 @@ public final class WorkflowRepairs<P> {
      *
      * @param mayComplete whether the child is aborted like any other workflow, which is too late once it has completed
      */
+    @Override
     public Effect<Void> onUndoByParent(String reason, boolean mayComplete) {
         ParentLink parent = saga.flow().parent();
         if (parent == null || parent.isReleased()) {

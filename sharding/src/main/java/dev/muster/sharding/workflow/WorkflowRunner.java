@@ -14,6 +14,8 @@ import dev.muster.sharding.core.behavior.TaggedReplyHandler;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.saga.ParentLink;
 import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.WorkflowState;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread safe; confined to the workflow's entity.
  */
-public final class WorkflowRunner<P> implements TaggedReplyHandler {
+public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyHandler {
     /** How long a workflow that has not been started keeps the replies that it has stored. */
     private static final Duration UNSTARTED_RETENTION = Duration.ofHours(1);
 
@@ -44,10 +46,19 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
     /** Null until the entity's host has attached the instance. */
     private @Nullable WorkflowContext<P> context;
 
-    public WorkflowRunner(EntityBehavior behavior, WorkflowHost<?, P> host, WorkflowDefinition<P> definition) {
+    private WorkflowRunner(EntityBehavior behavior, WorkflowHost<?, P> host, WorkflowDefinition<P> definition) {
         this.behavior = behavior;
         this.host = host;
         this.definition = definition;
+    }
+
+    /** Creates the runner of a workflow whose constructor is still running, and connects it to the behavior. */
+    public static <P> WorkflowRunner<P> install(
+            EntityBehavior behavior, WorkflowHost<?, P> host, WorkflowDefinition<P> definition) {
+        WorkflowRunner<P> runner = new WorkflowRunner<>(behavior, host, definition);
+        behavior.initDurableState(runner.initialState);
+        behavior.handlers().setTaggedReplyHandler(runner);
+        return runner;
     }
 
     @Override
@@ -62,18 +73,17 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return context;
     }
 
-    public WorkflowState<P> initialState() {
-        return initialState;
-    }
-
+    @Override
     public StepInputs<P> inputs() {
         return new StepInputs<>(context());
     }
 
+    @Override
     public WorkflowRepairs<P> repairs() {
         return new WorkflowRepairs<>(context());
     }
 
+    @Override
     public P plan() {
         P plan = context().storedState().currentPlan();
         if (plan == null) {
@@ -82,20 +92,24 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return plan;
     }
 
+    @Override
     public WorkflowStatus status() {
         return context().status();
     }
 
+    @Override
     public WorkflowDetails details() {
         return WorkflowStatuses.detailsOf(new Transition<>(context(), context().storedState()));
     }
 
+    @Override
     public void resume() {
         if (!context().storedState().progress().step().isEmpty()) {
             inputs().resume();
         }
     }
 
+    @Override
     public Effect<WorkflowStatus> onStart(P plan) {
         P initialPlan = context().storedState().plan();
         if (initialPlan == null) {
@@ -106,7 +120,9 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
                 : new Effect.Reject<>(context().name() + " was started with another plan");
     }
 
-    public Effect<Void> onStartAsChild(P plan, ParentLink parent) {
+    @Override
+    public Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth) {
+        ParentLink parent = new ParentLink(parentType, parentId, depth, false, false);
         if (context().storedState().plan() != null) {
             return new Effect.Reject<>(context().name() + " was started before its parent could start it");
         }
@@ -147,12 +163,14 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         }
     }
 
+    @Override
     public Effect<WorkflowStatus> onAwaitEnd() {
         return status().isOver()
                 ? new Effect.Reply<>(status())
                 : replyLater(context().endWaiters());
     }
 
+    @Override
     public Effect<WorkflowResult<P>> onAwaitResult() {
         return status().isOver()
                 ? new Effect.Reply<>(new WorkflowResult<>(status(), plan()))
@@ -164,11 +182,13 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return new Effect.Later<>();
     }
 
+    @Override
     public Effect<Void> onSignal(Request<?, ?> signal) {
         return new SignalHandler<>(context(), signal).handle();
     }
 
     /** Records that the parent can no longer undo this child, which releases its own children in turn. */
+    @Override
     public Effect<Void> onReleasedByParent() {
         Transition<P> transition = new Transition<>(context(), context().storedState());
         Saga saga = transition.main().saga();
@@ -199,11 +219,13 @@ public final class WorkflowRunner<P> implements TaggedReplyHandler {
         return state.plan() == null && state.flow() == null;
     }
 
+    @Override
     public Effect<Void> onWakeup(int turn) {
         return turn == EXPIRY_TURN && hasOnlyReplies() ? host.prepareErase().thenDone() : inputs().onWakeup(turn);
     }
 
     @SuppressWarnings("ReferenceEquality") // Any other instance has come from the store.
+    @Override
     public Effect<Void> onForget() {
         WorkflowState<P> state = context().storedState();
         boolean isStored = state != initialState || context().signals().contains(WorkflowReminders.ERASURE_REMINDER);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.spi.WaitingReplies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -11,13 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A FIFO queue of callers whose replies are deferred until the same condition holds. Not thread safe: one entity owns
  * it.
  */
-public final class DeferredReplyQueue {
-    /** The maximum number of callers without a key in one queue. */
-    public static final int MAX_WAITING = 1000;
-
-    /** The maximum number of keyed requests and stored messages in all queues of one entity, which enforces it. */
-    public static final int MAX_KEYED = 10_000;
-
+public final class DeferredReplyQueue implements WaitingReplies {
     private final Deque<Caller> callers = new ArrayDeque<>();
 
     /** Null until there is one. */
@@ -56,15 +51,18 @@ public final class DeferredReplyQueue {
     }
 
     /** Sends the same reply to all waiting callers and empties the queue. */
+    @Override
     public void replyAll(@Nullable Object value) {
         completeAll(caller -> caller.reply(value));
     }
 
     /** Rejects all waiting callers and empties the queue. */
+    @Override
     public void rejectAll(String reason) {
         completeAll(caller -> caller.reject(reason));
     }
 
+    @Override
     public int size() {
         return callers.size() + (keyedCallers == null ? 0 : keyedCallers.size());
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.spi.AfterCommit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

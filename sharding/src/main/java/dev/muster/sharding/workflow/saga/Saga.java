@@ -4,6 +4,7 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UndoContext.Cause;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,8 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class Saga {
-    /** Failure and abort reasons are truncated to this number of characters. */
-    public static final int MAX_REASON_LENGTH = 500;
+    public static final int MAX_REASON_LENGTH = WorkflowRuntime.MAX_REASON_LENGTH;
 
     private static final Duration MAX_BACKOFF = Duration.ofHours(1);
 

@@ -1,14 +1,13 @@
-package dev.muster.sharding.workflow;
+package dev.muster.sharding.spi;
 
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Instant;
 
 /**
- * Gives the {@link WorkflowRunner} the parts of its {@link Workflow} that are not accessible outside the API package.
+ * Gives the {@link WorkflowRuntime} the parts of its {@link Workflow} that are not accessible outside the API package.
  *
  * <p>The request records have to stay nested in {@code Workflow}. The codec resolves their type parameters through the
  * enclosing class, and their qualified names, such as {@code Workflow.Start}, appear in {@code AskTimeout} and other
@@ -23,24 +22,24 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Instant now();
 
     /** Prepares a write of the workflow's state. The current handler must return this write as its effect. */
-    Persisted<WorkflowState<P>> prepareSave(WorkflowState<P> state);
+    <S> Persisted<S> prepareSave(S state);
 
     /** Prepares the erasure of the workflow. The current handler must return this write as its effect. */
-    Persisted<WorkflowState<P>> prepareErase();
+    Persisted<?> prepareErase();
 
     /**
-     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link StepInputs#onWakeup}
+     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link WorkflowRuntime#onWakeup}
      * handles it.
      */
     Request<W, Void> createWakeupRequest(int stepTurn);
 
     /**
-     * Creates the reminder request that fires at a step's deadline. {@link StepInputs#onStepDeadline} handles it.
+     * Creates the reminder request that fires at a step's deadline. {@link WorkflowRuntime.Inputs#onStepDeadline} handles it.
      */
     Request<W, Void> createDeadlineRequest(int stepTurn);
 
     /**
-     * Creates the request that reports the end of a call to an external service. {@link StepInputs#onCallCompleted}
+     * Creates the request that reports the end of a call to an external service. {@link WorkflowRuntime.Inputs#onCallCompleted}
      * handles it.
      */
     Request<W, Void> createCallCompletedRequest(

@@ -1,19 +1,19 @@
-package dev.muster.sharding.foundation.subscription;
+package dev.muster.sharding;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 
 /** Passes every element to a function, until its future is canceled or fails. */
-public final class FunctionSubscriber<T> implements Flow.Subscriber<T> {
+final class FunctionSubscriber<T> implements Flow.Subscriber<T> {
     private final Consumer<? super T> action;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    public FunctionSubscriber(Consumer<? super T> action) {
+    FunctionSubscriber(Consumer<? super T> action) {
         this.action = action;
     }
 
-    public CompletableFuture<Void> whenEnded() {
+    CompletableFuture<Void> whenEnded() {
         return ended;
     }
 

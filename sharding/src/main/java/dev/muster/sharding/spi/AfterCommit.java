@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.behavior;
+package dev.muster.sharding.spi;
 
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,0 +1,95 @@
+package dev.muster.sharding.bridge;
+
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.cluster.release.RolloutCheck;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.foundation.codec.ProcessType;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.workflow.WorkflowDefinition;
+import dev.muster.sharding.workflow.WorkflowType;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The protocols of an application's entity types. This is the implementation of {@link ProtocolTable}. Immutable. */
+public final class TypeProtocols {
+    private final Map<String, TypeProtocol> types = new LinkedHashMap<>();
+
+    /** See {@link ProtocolTable#of}. */
+    public TypeProtocols(List<EntityType<?>> entityTypes) {
+        for (EntityType<?> type : entityTypes) {
+            EntityBehavior probe = instantiate(type);
+            TypeProtocol protocol =
+                    new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type));
+            if (types.putIfAbsent(protocol.name(), protocol) != null) {
+                throw new IllegalArgumentException(
+                        "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
+            }
+        }
+    }
+
+    public TypeProtocol get(String name) {
+        TypeProtocol protocol = types.get(name);
+        if (protocol == null) {
+            throw new IllegalArgumentException("no entity type has the name [" + name + "]");
+        }
+        return protocol;
+    }
+
+    /** Returns the protocol lines of all types, in sorted order. */
+    public List<String> protocolLines() {
+        return types.values().stream()
+                .flatMap(type -> type.protocolLines().stream())
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the lines of a protocol file. */
+    public List<String> schemaLines() {
+        return types.values().stream()
+                .flatMap(type -> type.schema().lines().stream())
+                .sorted()
+                .toList();
+    }
+
+    /** Returns whether the lines of a protocol file describe no type, although this release has some. */
+    public boolean lacksBaseline(List<String> baseline) {
+        return EntitySchema.parse(baseline).isEmpty() && !types.isEmpty();
+    }
+
+    public List<String> findRolloutProblems(List<String> baseline) {
+        return RolloutCheck.findRolloutProblems(baseline, types.values());
+    }
+
+    public List<String> findRollbackProblems(List<String> baseline) {
+        return RolloutCheck.findRollbackProblems(baseline, types.values());
+    }
+
+    private static @Nullable ProcessType processOf(EntityType<?> type) {
+        if (!Workflow.class.isAssignableFrom(type.type())) {
+            return null;
+        }
+        WorkflowDefinition<?> definition = EntityTypeAccess.get()
+                .definitionOf((Workflow<?, ?>) type.factory().get());
+        try {
+            definition.validate();
+        } catch (IllegalStateException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+        definition.warnAboutDefaults();
+        return new WorkflowType(type.type(), definition.stepNames());
+    }
+
+    private static EntityBehavior instantiate(EntityType<?> type) {
+        try {
+            return EntityTypeAccess.get().newBehavior(type);
+        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
+            throw new IllegalArgumentException(
+                    "the constructor of " + type.type().getSimpleName() + " failed: " + failure.getMessage(), failure);
+        }
+    }
+}

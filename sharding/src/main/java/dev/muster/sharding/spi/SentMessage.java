@@ -1,0 +1,22 @@
+package dev.muster.sharding.spi;
+
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.Sent;
+import org.jspecify.annotations.Nullable;
+
+/** The request behind a {@link Sent}, which waits for the test to answer it. */
+public interface SentMessage {
+    Class<?> type();
+
+    String id();
+
+    Object request();
+
+    Sent.Kind kind();
+
+    boolean isAnswered();
+
+    void reply(@Nullable Object value);
+
+    void fail(EntityException failure);
+}
