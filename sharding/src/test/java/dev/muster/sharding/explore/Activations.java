@@ -17,32 +17,21 @@ final class Activations {
     int find(ModelNode host, int entity) {
         if (host.activations[entity] == ModelThread.NO_ACTIVATION) {
             world.runs++;
-            world.activations.put(world.runs, new Activation(world.runs, host.index, entity));
+            world.activations.put(world.runs, new ModelMailbox(world.runs, host.index, entity));
             host.activations[entity] = world.runs;
         }
         return host.activations[entity];
     }
 
     /** Processes the next item in the activation's mailbox. */
-    void run(Activation activation) {
+    void run(ModelMailbox activation) {
         Item item = activation.mailbox.remove(0);
         activation.hasRun = true;
-        if (item.kind() == Kind.LEAVE) {
-            activation.present = false;
-            return;
-        }
-        if (!world.hosts.get(activation.node).leased) {
-            return; // The message is rejected.
-        }
-        if (!activation.present) {
-            checkThatItIsAlone(activation);
-            activation.present = true;
-        }
-        world.handle(item);
+        new LifecycleOutputs(world, activation, item).receive();
     }
 
     /** Closes an activation whose mailbox is empty and whose entity is not in memory. */
-    void close(Activation activation) {
+    void close(ModelMailbox activation) {
         activation.closed = true;
         ModelNode host = world.hosts.get(activation.node);
         if (host.activations[activation.entity] == activation.run) {
@@ -51,7 +40,7 @@ final class Activations {
         forgetUnused();
     }
 
-    void passivate(Activation activation) {
+    void passivate(ModelMailbox activation) {
         world.passivations++;
         activation.mailbox.add(Item.of(Kind.LEAVE, 0, 0));
     }
@@ -62,15 +51,6 @@ final class Activations {
         for (int run : host.activations) {
             if (run != ModelThread.NO_ACTIVATION) {
                 world.activation(run).mailbox.add(Item.of(Kind.LEAVE, 0, 0));
-            }
-        }
-    }
-
-    private void checkThatItIsAlone(Activation activation) {
-        for (Activation other : world.activations.values()) {
-            if (other != activation && other.entity == activation.entity && other.present) {
-                throw new Violation("entity " + activation.entity + " starts on node " + activation.node
-                        + " while it lives on node " + other.node);
             }
         }
     }

@@ -21,7 +21,7 @@ final class DataPlaneModel {
     final Scenario scenario;
     final Fault fault;
     final List<ModelNode> hosts = new ArrayList<>();
-    final TreeMap<Integer, Activation> activations = new TreeMap<>();
+    final TreeMap<Integer, ModelMailbox> activations = new TreeMap<>();
     /** The senders, then the receiving ends of the streams, then one thread per node that delivers held messages. */
     final List<ModelThread> agents = new ArrayList<>();
 
@@ -90,8 +90,8 @@ final class DataPlaneModel {
         return scenario.senders().size() + scenario.nodes() * scenario.nodes() + node;
     }
 
-    Activation activation(int run) {
-        Activation activation = activations.get(run);
+    ModelMailbox activation(int run) {
+        ModelMailbox activation = activations.get(run);
         if (activation == null) {
             throw new AssertionError("no activation " + run);
         }

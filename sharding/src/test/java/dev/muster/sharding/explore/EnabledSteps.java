@@ -80,10 +80,14 @@ final class EnabledSteps {
         return isEmpty || world.fault == Fault.STOPS_WITH_ENTITIES_IN_MEMORY;
     }
 
-    private void addActivation(Activation activation) {
+    private void addActivation(ModelMailbox activation) {
         add(!activation.closed && !activation.mailbox.isEmpty(), Kind.ENTITY, activation.run, 0);
         boolean isIdle = activation.mailbox.isEmpty() || world.fault == Fault.CLOSES_WITHOUT_A_LOOK;
-        add(activation.hasRun && !activation.closed && !activation.present && isIdle, Kind.CLOSE, activation.run, 0);
+        add(
+                activation.hasRun && !activation.closed && !activation.isInMemory() && isIdle,
+                Kind.CLOSE,
+                activation.run,
+                0);
     }
 
     /**
@@ -97,7 +101,7 @@ final class EnabledSteps {
         Scenario.Limits limits = world.scenario.limits();
         if (world.passivations < limits.passivations()) {
             for (int run : host.activations) {
-                add(run != ModelThread.NO_ACTIVATION && world.activation(run).present, Kind.PASSIVATE, run, 0);
+                add(run != ModelThread.NO_ACTIVATION && world.activation(run).isInMemory(), Kind.PASSIVATE, run, 0);
             }
         }
         boolean hosts = host.ownership != null && !world.moving;

@@ -3,6 +3,7 @@ package dev.muster.sharding.explore;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.routing.OwnershipEpoch;
 import dev.muster.sharding.cluster.routing.ShardRoute;
+import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -17,8 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class StateMachineReflection {
     private static final List<Field> ROUTE = fieldsOf(ShardRoute.class);
     private static final List<Field> OWNERSHIP = fieldsOf(OwnershipEpoch.class);
+    private static final List<Field> LIFECYCLE = fieldsOf(Lifecycle.class);
 
     private StateMachineReflection() {}
+
+    static Lifecycle copy(Lifecycle lifecycle) {
+        return copied(LIFECYCLE, lifecycle, new Lifecycle());
+    }
 
     static ShardRoute copy(ShardRoute route) {
         return copied(ROUTE, route, new ShardRoute(DataPlaneModel.RETRY));
@@ -29,6 +35,10 @@ final class StateMachineReflection {
                 OWNERSHIP,
                 ownership,
                 new OwnershipEpoch(DataPlaneModel.id(0, 0), 0, 1, new OwnershipEpoch.Timeouts(1, 1)));
+    }
+
+    static void digest(Lifecycle lifecycle, StateDigest digest) {
+        all(LIFECYCLE, lifecycle, digest);
     }
 
     static void digest(ShardRoute route, StateDigest digest) {

@@ -113,7 +113,7 @@ final class StepRunner {
      */
     private void deliver(int index, ModelThread agent) {
         ModelNode host = world.hosts.get(agent.node);
-        Activation activation = world.activation(agent.seenActivation);
+        ModelMailbox activation = world.activation(agent.seenActivation);
         if (!activation.closed || world.fault == Fault.PUTS_INTO_CLOSED_MAILBOXES) {
             activation.mailbox.add(agent.carried());
             leave(index, agent);

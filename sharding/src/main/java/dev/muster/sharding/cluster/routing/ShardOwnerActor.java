@@ -10,6 +10,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.core.entity.OverdueWork;
 import dev.muster.sharding.core.entity.ShardHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
-        host.publishOverdueWork();
+        OverdueWork.of(getContext().getSystem()).publish(host);
     }
 
     /**

@@ -4,7 +4,7 @@ package dev.muster.sharding.core.entity;
 final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    EntityFailure(Activation entity, Throwable cause) {
-        super(entity.label() + " failed and restarts from its stored state", cause);
+    EntityFailure(String entityLabel, Throwable cause) {
+        super(entityLabel + " failed and restarts from its stored state", cause);
     }
 }

@@ -47,12 +47,12 @@ import org.slf4j.Logger;
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
-final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Instance {
-    private static final Logger LOG = OneLineLogger.of(Activation.class);
+final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Writer {
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
 
     private final LocalEntities entities;
     private final EntityBehavior behavior;
-    private final Activation activation;
+    private final EntityMailbox mailbox;
     private final EntityStorage storage;
     /**
      * The input being handled: a {@link RequestDelivery}, whose sender may be waiting for a reply, or an internal input
@@ -92,16 +92,20 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     private boolean hasStartedParkedPipe;
 
-    EntityInstance(Activation activation, LocalEntities entities, EntityStorage storage) {
-        this.entities = entities;
-        this.activation = activation;
+    EntityInstance(EntityMailbox mailbox, EntityStorage storage) {
+        this.entities = mailbox.entities();
+        this.mailbox = mailbox;
         this.storage = storage;
 
-        this.behavior = entities.typeContext().createBehavior(activation.entityId());
+        this.behavior = entities.typeContext().createBehavior(mailbox.entityId());
         behavior.handlers()
                 .attachTaggedReplyHandler(
                         entities.typeContext().protocol(),
                         () -> relay == null ? null : relay.tracker().reminders());
+        PipeValidity pipes = mailbox.pipesIfPresent();
+        if (pipes != null) {
+            pipes.onInstanceCreated();
+        }
     }
 
     @Override
@@ -131,7 +135,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     MessageRelay getOrCreateRelay() {
         if (relay == null) {
-            relay = new MessageRelay(activation, entities.typeContext());
+            relay = new MessageRelay(mailbox, entities.typeContext());
         }
         return relay;
     }
@@ -141,34 +145,40 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         return timers;
     }
 
-    Activation activation() {
-        return activation;
+    EntityMailbox mailbox() {
+        return mailbox;
     }
 
-    @Nullable
-    ParkedRequests parkedIfPresent() {
+    @Override
+    public @Nullable ParkedRequests parkedIfPresent() {
         return parked;
+    }
+
+    /** Returns whether a caller's request is a copy of a parked one, so that it will not reach a handler. */
+    boolean isParked(RequestDelivery delivery) {
+        return parked != null && parked.hasKeyOf(delivery);
     }
 
     ParkedRequests getOrCreateParked() {
         if (parked == null) {
-            parked = new ParkedRequests(activation, behavior, entities.typeContext());
+            parked = new ParkedRequests(mailbox, behavior, entities.typeContext());
         }
         return parked;
     }
 
     @Override
     public Object newInitialState() {
-        return entities.typeContext().createBehavior(activation.entityId()).state();
+        return entities.typeContext().createBehavior(mailbox.entityId()).state();
     }
 
-    void backUpState() {
+    @Override
+    public void backUpState() {
         storage.backUpState(this);
     }
 
     /** Starts a write for the deferred replies that no other write has stored, if the entity is idle. */
     void storeDeferredReplies() {
-        if (parked != null && activation.isActive() && parked.hasRepliesToStore() && hasLease()) {
+        if (parked != null && mailbox.isActive() && parked.hasRepliesToStore() && hasLease()) {
             performInternalInput(parked, behavior.storeDeliveryState());
         }
     }
@@ -179,12 +189,12 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     /** Starts the timer and span for recovery, in the trace of the request that triggered it. */
     void beginRecoveryObservation(String trace) {
-        observation = ActiveObservation.of(entities.observer().startRecovery(activation.entityId(), trace));
+        observation = ActiveObservation.of(entities.observer().startRecovery(mailbox.entityId(), trace));
     }
 
     /** Runs a handler inside a new timer and span, which stay open until the input has been completed. */
     <T> T observeHandler(Class<?> request, String trace, Supplier<T> userCode) {
-        observation = ActiveObservation.of(entities.observer().startHandling(activation.entityId(), request, trace));
+        observation = ActiveObservation.of(entities.observer().startHandling(mailbox.entityId(), request, trace));
         return observation.runInScope(userCode);
     }
 
@@ -216,7 +226,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     void handleRequest(RequestDelivery delivery, Object request) {
         currentInput = delivery;
         ObservedActivity activity =
-                entities.observer().startHandling(activation.entityId(), request.getClass(), delivery.trace());
+                entities.observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
             performIfLeaseValid(receive(request));
             return;
@@ -237,7 +247,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     /** Answers or parks an admitted poll. */
     void handlePoll(RequestDelivery delivery, WatchKey key, Object request) {
         if (watchers == null) {
-            watchers = new Watchers(this, entities.typeContext());
+            watchers = new Watchers(mailbox, behavior, storage, this::evaluateQuery);
         }
         watchers.onPoll(delivery, key, request);
     }
@@ -249,7 +259,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     }
 
     /** Runs the handler of a watched query. A failure does not restart the entity, because a query changes nothing. */
-    BehaviorOutput evaluateQuery(Object request) {
+    private BehaviorOutput evaluateQuery(Object request) {
+        if (entities.typeContext().protocol().hasVoidReply(request.getClass())) {
+            return behavior.rejectQuery(request, "has no reply to it");
+        }
         BehaviorOutput output = behavior.evaluateQuery(request);
         if (!(output instanceof BehaviorOutput.Reply)) {
             discardEffects();
@@ -258,15 +271,11 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             entities.counters().failures.increment();
             LOG.warn(
                     "{} failed to answer the watched query [{}]",
-                    activation.label(),
+                    mailbox.label(),
                     WireNames.displayName(request.getClass()),
                     fail.cause());
         }
         return output;
-    }
-
-    long lastSequenceNr() {
-        return storage.lastSequenceNr();
     }
 
     /** Returns whether a node is watching the entity. Thread safe; the result may be stale. */
@@ -292,14 +301,14 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         performOutputs(observation.runInScope(behavior::onWriteCommitted));
         if (relay != null && entities.hasLease()) {
             relay.sendPending();
-            WorkflowWakeups.withdrawIfFinished(this, relay.reminders());
+            ProcessWakeups.withdrawIfFinished(behavior, relay.reminders());
         }
     }
 
     /** Replies to the request that has erased the entity. */
     void onErased() {
         if (currentInput instanceof RepairCommand command) {
-            activation.deliveryProgress().remove(activation.entityId());
+            mailbox.shard().deliveryProgress().remove(mailbox.entityId());
             command.onWriteCommitted();
         }
         try {
@@ -315,20 +324,73 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     private void shareOutcome(Function<Class<?>, EncodedReply> outcome) {
         if (currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null) {
             Class<?> requestType = requestTypeOf(delivery);
-            activation.shareOutcome(delivery, requestType, outcome.apply(requestType));
+            mailbox.shareOutcome(delivery, requestType, outcome.apply(requestType));
         }
     }
 
-    /**
-     * Runs {@code onActivate} or {@code onPassivate} and performs its outputs. Returns the exception if the callback
-     * threw, and otherwise null.
-     */
+    /** Restores what the previous instance has left in memory, and returns whether the stored data has due work. */
+    boolean finishRecovery() {
+        mailbox.shard().unreadableEntities().onRecovered(mailbox.entityId());
+        if (relay == null) {
+            mailbox.shard().deliveryProgress().remove(mailbox.entityId());
+            return false;
+        }
+        relay.onRecovered();
+        return relay.hasWorkNow() || ProcessWakeups.hasInterruptedCall(behavior);
+    }
+
+    /** Runs {@code onActivate} and resumes the stored work. Returns what it has thrown, and otherwise null. */
     @Nullable
-    Throwable runLifecycleCallback(Function<EntityBehavior, List<BehaviorOutput>> userCode) {
+    Throwable runOnActivate() {
+        runLifecycleCallback(() -> {
+            List<BehaviorOutput> started = behavior.activate();
+            onActivated(started);
+            return started;
+        });
+        if (failure != null) {
+            return failure;
+        }
+        FailedMessages failedMessages = mailbox.failedMessagesIfPresent();
+        if (failedMessages != null) {
+            failedMessages.onRestarted(mailbox.platform().nanoTime());
+        }
+        if (relay != null && relay.hasWorkNow()) {
+            mailbox.requestWakeup();
+        }
+        return null;
+    }
+
+    /** Asks the entity to finish its background work before it is passivated, and returns whether it has. */
+    boolean drain() {
+        return behavior.drain() && !shouldAwaitParkedPipe();
+    }
+
+    /** The next owner would repeat the call. The wait is short, because it holds up the whole shard. */
+    private boolean shouldAwaitParkedPipe() {
+        return mailbox.shard().isStopping()
+                && hasStartedParkedPipe
+                && behavior.hasPendingPipes()
+                && parked != null
+                && parked.isAwaited()
+                && mailbox.shard().stoppingForNanos() < Backlog.HAND_OFF_GRACE_NANOS;
+    }
+
+    /** Runs {@code onPassivate}, and starts a write if it has given deferred replies. */
+    void runOnPassivate() {
+        if (relay != null && hasLease()) {
+            relay.reminders().beforePassivation();
+        }
+        runLifecycleCallback(behavior::passivate);
+        if (failure != null) {
+            LOG.warn("{} failed in onPassivate", mailbox.label(), failure);
+        }
+        storeDeferredReplies();
+    }
+
+    private void runLifecycleCallback(Supplier<List<BehaviorOutput>> userCode) {
         currentInput = null;
-        observation.runInScope(() -> userCode.apply(behavior)).forEach(output -> output.dispatchTo(this));
+        observation.runInScope(userCode).forEach(output -> output.dispatchTo(this));
         endObservation(Result.SUCCESS, null);
-        return failure;
     }
 
     /** Fails the current request because its write failed. */
@@ -342,7 +404,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         finishCurrentInput()
                 .fail(
                         ReplyStatus.WRITE_FAILED,
-                        activation.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
+                        mailbox.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
     }
 
     /** Returns whether any timer is running. Thread safe; the result may be stale. */
@@ -368,6 +430,10 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
      * retry.
      */
     void close() {
+        PipeValidity pipes = mailbox.pipesIfPresent();
+        if (pipes != null) {
+            pipes.onInstanceClosed();
+        }
         behavior.onStopped();
         endObservation(Result.FAILED, null);
         if (relay != null) {
@@ -390,7 +456,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onReply(BehaviorOutput.Reply output) {
         endObservation(Result.SUCCESS, null);
-        boolean isErasure = activation.isWriting(); // Any other write has ended before its reply.
+        boolean isErasure = mailbox.isWriting(); // Any other write has ended before its reply.
         if (hasAttemptTimedOut() || isErasure) {
             shareOutcome(requestType -> entities.typeContext().encodeReply(requestType, output.value()));
         }
@@ -437,7 +503,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onFail(BehaviorOutput.Fail output) {
         if (failure != null) { // Only the last failure is logged by the restart.
-            LOG.warn("{} failed", activation.label(), failure);
+            LOG.warn("{} failed", mailbox.label(), failure);
         }
         failure = output.cause();
         behavior.environment().onEntityFailed(failure, currentReplyTo());
@@ -446,7 +512,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         endObservation(Result.FAILED, failure);
         ReplyStatus status =
                 failure instanceof UnserializableMessage ? ReplyStatus.UNSERIALIZABLE : ReplyStatus.ENTITY_FAILED;
-        String text = activation.label() + " failed: " + RequestRejector.describeFailure(failure);
+        String text = mailbox.label() + " failed: " + RequestRejector.describeFailure(failure);
         shareOutcome(requestType -> EncodedReply.failure(status, text));
         finishCurrentInput().fail(status, text);
     }
@@ -469,7 +535,8 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
     @Override
     public void onErase(BehaviorOutput.Erase output) {
         storage.erase();
-        activation.onErasureStarted();
+        mailbox.lifecycle().onErasureStarted();
+        mailbox.getOrCreatePipes().onErasureStarted();
     }
 
     @Override
@@ -497,23 +564,24 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     @Override
     public void onPipe(BehaviorOutput.Pipe output) {
+        PipeValidity pipes = mailbox.getOrCreatePipes();
         if ((mayRestartPipesByTimer && currentInput instanceof TimerFired)
                 || (mayRestartPipesByTell
                         && isHandlingAskOrTell()
                         && currentReplyTo().isOneWay())) {
             mayRestartPipesByTimer = false;
             mayRestartPipesByTell = false;
-            activation.dropEarlierPipes(false);
+            pipes.dropEarlierPipes();
         }
         Duration resendInterval = null;
         if (isDeferringReply && !currentReplyTo().isOneWay()) {
             hasStartedParkedPipe = true;
-            activation.dropEarlierPipes(true);
+            pipes.dropEarlierParkedPipes();
             resendInterval =
                     isHandlingAskOrTell() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
         }
-        NodePipeSink sink = new NodePipeSink(
-                this, activation, entities, activation.instanceNumber(), resendInterval, observation.beginPipe());
+        NodePipeSink sink =
+                new NodePipeSink(mailbox, pipes, pipes.currentInstance(), resendInterval, observation.beginPipe());
         boolean isForKeyedRequest =
                 currentInput instanceof RequestDelivery delivery && KeyedRequestId.of(delivery) != null;
         if ((isDeferringReply && isForKeyedRequest) || isContinuingParkedCall()) {
@@ -530,19 +598,15 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
      * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to do
      * with them, so their results remain valid until its handler starts one.
      */
-    void onActivated(List<BehaviorOutput> started) {
+    private void onActivated(List<BehaviorOutput> started) {
         for (BehaviorOutput output : started) {
             if (output instanceof BehaviorOutput.Pipe) {
-                activation.dropEarlierPipes(false);
+                mailbox.getOrCreatePipes().dropEarlierPipes();
             }
             mayRestartPipesByTimer |=
                     output instanceof BehaviorOutput.Schedule || output instanceof BehaviorOutput.Repeat;
             mayRestartPipesByTell |= output instanceof BehaviorOutput.Send;
         }
-    }
-
-    boolean mayHavePipeForParkedRequest() {
-        return hasStartedParkedPipe && behavior.hasPendingPipes() && parked != null && parked.isAwaited();
     }
 
     @Override
@@ -552,14 +616,14 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
 
     private RunningTimers getOrCreateTimers() {
         if (timers == null) {
-            timers = new RunningTimers(activation);
+            timers = new RunningTimers(mailbox);
         }
         return timers;
     }
 
     private void backOffFailedInput(Throwable cause) {
         if (currentInput instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey key) {
-            activation.recordFailedMessage(key);
+            mailbox.getOrCreateFailedMessages().add(key);
         }
         if (relay != null) {
             relay.backOffFailedInput(currentInput, cause);
@@ -590,9 +654,9 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             isHandlingStoredWork = false;
             endObservation(Result.REFUSED, null);
             entities.rejector()
-                    .rejectNoLease(finishCurrentInput(), activation.label(), "the handler's result was discarded");
+                    .rejectNoLease(finishCurrentInput(), mailbox.label(), "the handler's result was discarded");
             throw new EntityFailure(
-                    activation, new IllegalStateException("its node lost its lease while a handler was running"));
+                    mailbox.label(), new IllegalStateException("its node lost its lease while a handler was running"));
         }
         isHandlingStoredWork = currentInput instanceof RequestDelivery delivery
                 ? !delivery.isFromCaller()
@@ -631,7 +695,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             onFail(new BehaviorOutput.Fail(thrown));
         }
         if (failure != null) {
-            throw new EntityFailure(activation, failure);
+            throw new EntityFailure(mailbox.label(), failure);
         }
         if (watchers != null) {
             watchers.onChanged();
@@ -657,7 +721,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
                 && !isHandlingAskOrTell()
                 && tracker.isInErasureCycle()) {
             discardEffects();
-            performOutputs(behavior.rejectIdempotent(activation.label()
+            performOutputs(behavior.rejectIdempotent(mailbox.label()
                     + " cannot be erased, because its own stored messages are waiting for this erasure"));
         } else {
             rollBackForRetry().postponeForPendingMessages(blocked, getOrCreateRelay());
@@ -670,7 +734,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         endObservation(Result.REFUSED, null);
         Object input = currentInput;
         finishCurrentInput();
-        return new InputRetry(input, activation, behavior, timers);
+        return new InputRetry(input, mailbox, behavior, timers);
     }
 
     private void discardEffects() {
@@ -685,14 +749,14 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
             storage.restoreCommittedState(this);
         } catch (Throwable thrown) { // Constructors and accessors are user code.
             onFail(new BehaviorOutput.Fail(thrown));
-            throw new EntityFailure(activation, thrown);
+            throw new EntityFailure(mailbox.label(), thrown);
         }
     }
 
     private void startWrite() {
         EntityStorage.EncodedWrite encoded = encodedWrite;
         if (encoded == null) {
-            throw new AssertionError(activation.label() + " started a write that was not encoded");
+            throw new AssertionError(mailbox.label() + " started a write that was not encoded");
         }
         encodedWrite = null;
         observation.recordWriteSize(encoded.bytes());
@@ -704,7 +768,7 @@ final class EntityInstance implements BehaviorOutput.Handler, EntityStorage.Inst
         } else {
             relay.reminders().startWrite(encoded.startAction());
         }
-        activation.onWriteStarted();
+        mailbox.lifecycle().onWriteStarted();
     }
 
     private ReplyTo currentReplyTo() {

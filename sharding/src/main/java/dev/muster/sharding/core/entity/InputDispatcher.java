@@ -74,7 +74,7 @@ final class InputDispatcher {
             return false;
         }
         instance.performInternalInput(relay, instance.behavior().storeDeliveryState());
-        return instance.activation().isWriting();
+        return instance.mailbox().isWriting();
     }
 
     private void onRequest(EntityInstance instance, RequestDelivery delivery) {
@@ -90,7 +90,7 @@ final class InputDispatcher {
             return;
         }
         if (delivery.key() instanceof OutboxMessageKey key
-                && !admission.admitOutboxMessage(delivery, key, instance.activation(), instance.getOrCreateTracker())) {
+                && !admission.admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker())) {
             return;
         }
         instance.handleRequest(delivery, request);
@@ -133,7 +133,7 @@ final class InputDispatcher {
                     Piped.class, piped.trace(), () -> instance.behavior().receivePiped(piped.request()));
             instance.performInternalInput(piped, outputs);
         } else {
-            instance.activation().tellAfter(InputRetry.NO_LEASE_DELAY, piped);
+            instance.mailbox().tellAfter(InputRetry.NO_LEASE_DELAY, piped);
         }
     }
 
@@ -143,7 +143,7 @@ final class InputDispatcher {
             return;
         }
         if (!instance.hasLease()) {
-            instance.activation().tellAfter(InputRetry.NO_LEASE_DELAY, input);
+            instance.mailbox().tellAfter(InputRetry.NO_LEASE_DELAY, input);
         } else if (input instanceof SendOutcome outcome) {
             replies.onOutcome(instance, relay, outcome);
         } else if (input instanceof MessageRelay.SettlementResult result) {

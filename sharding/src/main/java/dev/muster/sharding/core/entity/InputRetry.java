@@ -27,14 +27,14 @@ final class InputRetry {
     private static final Duration BLOCKED_DELAY = Duration.ofMillis(500);
 
     private final @Nullable Object input;
-    private final Activation activation;
+    private final EntityMailbox mailbox;
     private final EntityBehavior behavior;
     /** Not null if the input is a timer. */
     private final @Nullable RunningTimers timers;
 
-    InputRetry(@Nullable Object input, Activation activation, EntityBehavior behavior, @Nullable RunningTimers timers) {
+    InputRetry(@Nullable Object input, EntityMailbox mailbox, EntityBehavior behavior, @Nullable RunningTimers timers) {
         this.input = input;
-        this.activation = activation;
+        this.mailbox = mailbox;
         this.behavior = behavior;
         this.timers = timers;
     }
@@ -58,7 +58,7 @@ final class InputRetry {
     void postponeForPendingMessages(WriteBlockedException blocked, MessageRelay relay) {
         if (input instanceof RequestDelivery delivery && delivery.isFromCaller()) {
             if (behavior.environment().waitsForOutbox()) {
-                activation.blockInBacklog(delivery, blocked);
+                mailbox.getOrCreateQueue().block(delivery, blocked);
             } else {
                 delivery.replyTo()
                         .fail(ReplyStatus.NOT_OWNER, delivery.label() + " cannot do this yet: " + blocked.getMessage());
@@ -89,9 +89,9 @@ final class InputRetry {
             Objects.requireNonNull(timers).start(timerFired, delay);
         } else if (input instanceof Piped) {
             behavior.markPipePendingAgain();
-            activation.tellAfter(delay, input);
+            mailbox.tellAfter(delay, input);
         } else if (input instanceof MessageRelay.SendOutcome) {
-            activation.tellAfter(delay, input);
+            mailbox.tellAfter(delay, input);
         }
     }
 }

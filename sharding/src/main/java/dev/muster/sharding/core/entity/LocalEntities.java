@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -9,10 +10,12 @@ import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.foundation.threads.RunningEntity;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
@@ -45,11 +48,13 @@ public final class LocalEntities {
     private final int maxQueuedRequests;
     private final RestartTracker restartTracker;
     private final RequestRejector rejector;
-    private final InputDispatcher inputDispatcher;
-    private final PassivationPolicy<Activation> passivation;
+    private final PassivationPolicy<MailboxRunner> passivation;
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
-    private final Set<ShardHost> stoppingShards = ConcurrentHashMap.newKeySet();
+    private final Queue<StoppingShard> stoppingShards = new ConcurrentLinkedQueue<>();
     private volatile long coarseNanos;
+
+    /** A shard whose entities are being passivated, with a live view of those that are left. */
+    private record StoppingShard(long sinceNanos, Collection<? extends RunningEntity> entities) {}
 
     /**
      * Creates the services for one entity type.
@@ -78,7 +83,6 @@ public final class LocalEntities {
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
         this.rejector = new RequestRejector(counters, restartTracker, platform);
-        this.inputDispatcher = new InputDispatcher(typeContext, counters, rejector);
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
@@ -104,17 +108,13 @@ public final class LocalEntities {
         return observer;
     }
 
-    OverdueWork overdueWork() {
-        return OverdueWork.of(system);
-    }
-
     ShardingStats counters() {
         return counters;
     }
 
     /** Creates the storage for a new instance of an entity. */
-    EntityStorage openStorage(Activation activation) {
-        return storage.open(activation, system);
+    EntityStorage openStorage(EntityStorage.Client entity) {
+        return storage.open(entity, system);
     }
 
     Executor executor() {
@@ -142,15 +142,11 @@ public final class LocalEntities {
         return rejector;
     }
 
-    InputDispatcher inputDispatcher() {
-        return inputDispatcher;
-    }
-
     /**
      * Starts monitoring a shard whose entities are being passivated, to log a warning if they miss the stop deadline.
      */
-    void onShardStopping(ShardHost host) {
-        stoppingShards.add(host);
+    void onShardStopping(Collection<? extends RunningEntity> remaining) {
+        stoppingShards.add(new StoppingShard(platform.nanoTime(), remaining));
     }
 
     /**
@@ -170,11 +166,11 @@ public final class LocalEntities {
     public void tick(long nowNanos) {
         long lastTickNanos = coarseNanos; // Every use since the last tick carries this timestamp.
         coarseNanos = nowNanos;
-        List<Activation> idle;
+        List<MailboxRunner> idle;
         synchronized (passivation) {
             idle = passivation.sweep(lastTickNanos);
         }
-        idle.forEach(activation -> activation.tell(LifecycleCommand.EVICT));
+        idle.forEach(activation -> activation.tell(Control.EVICT));
         warnAboutSlowShardStops(nowNanos);
     }
 
@@ -184,29 +180,32 @@ public final class LocalEntities {
      */
     private void warnAboutSlowShardStops(long nowNanos) {
         Duration deadline = typeContext.settings().stopDeadline();
-        stoppingShards.removeIf(host -> {
-            boolean isLate = host.stoppingForNanos(nowNanos) >= deadline.toNanos();
+        stoppingShards.removeIf(shard -> {
+            boolean isLate = nowNanos - shard.sinceNanos() >= deadline.toNanos();
             if (isLate) {
                 LOG.warn(
                         "{} have not stopped within [{}] ms; their handlers may be blocked, and "
                                 + "their shard cannot move until they stop",
-                        host.activeEntityLabels(),
+                        shard.entities().stream()
+                                .map(RunningEntity::label)
+                                .sorted()
+                                .toList(),
                         deadline.toMillis());
             }
-            return isLate || host.activations().isEmpty();
+            return isLate || shard.entities().isEmpty();
         });
     }
 
     /** Adds an entity to the passivation policy, and evicts others if the capacity is exceeded. */
-    EvictionEntry<Activation> onActivated(Activation activation) {
+    EvictionEntry<MailboxRunner> onActivated(MailboxRunner activation) {
         counters.activeEntities.increment();
-        EvictionEntry<Activation> entry;
-        List<Activation> evicted;
+        EvictionEntry<MailboxRunner> entry;
+        List<MailboxRunner> evicted;
         synchronized (passivation) {
             entry = passivation.add(activation);
             evicted = passivation.evictOverCapacity(platform.nanoTime());
         }
-        evicted.forEach(other -> other.tell(LifecycleCommand.EVICT));
+        evicted.forEach(other -> other.tell(Control.EVICT));
         return entry;
     }
 
@@ -214,14 +213,14 @@ public final class LocalEntities {
      * Cancels the eviction of an entity if it has become busy since it was selected, and returns whether it stays
      * active.
      */
-    boolean tryCancelEviction(EvictionEntry<Activation> entry) {
+    boolean tryCancelEviction(EvictionEntry<MailboxRunner> entry) {
         synchronized (passivation) {
             return passivation.tryCancelEviction(entry, coarseNanos);
         }
     }
 
     /** Removes an entity from the passivation policy. */
-    void onDeactivated(EvictionEntry<Activation> entry) {
+    void onDeactivated(EvictionEntry<MailboxRunner> entry) {
         counters.activeEntities.decrement();
         synchronized (passivation) {
             passivation.remove(entry);

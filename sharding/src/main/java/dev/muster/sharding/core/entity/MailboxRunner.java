@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * mailbox schedules the runner. When the mailbox is empty, the runner becomes idle, or closes the mailbox permanently
  * if it is no longer needed.
  */
-abstract class MailboxRunner extends Mailbox implements Runnable, EntityMdc.LoggedEntity {
+abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, EntityMdc.LoggedEntity {
     /** After this many messages the runner yields its thread, for fairness to other entities. */
     private static final int MAX_MESSAGES_PER_RUN = 32;
 

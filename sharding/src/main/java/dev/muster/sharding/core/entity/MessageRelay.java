@@ -48,7 +48,7 @@ final class MessageRelay {
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
-    private final Activation activation;
+    private final EntityMailbox mailbox;
     private final EntityTypeContext typeContext;
     private final DeliveryTracker tracker;
     private final ReminderSchedule reminders;
@@ -79,15 +79,15 @@ final class MessageRelay {
     /** A timer message that makes the relay retry its sends and store its progress. */
     record Tick(MessageRelay relay, long dueNanos) {}
 
-    MessageRelay(Activation activation, EntityTypeContext typeContext) {
-        this.activation = activation;
+    MessageRelay(EntityMailbox mailbox, EntityTypeContext typeContext) {
+        this.mailbox = mailbox;
         this.typeContext = typeContext;
         this.tracker = new DeliveryTracker(
                 typeContext.protocol(),
                 typeContext.retention(),
-                activation.platform().random().nextLong(1, Long.MAX_VALUE / 2));
-        this.reminders = new ReminderSchedule(activation, tracker);
-        this.isRecovered = activation.isActive();
+                mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2));
+        this.reminders = new ReminderSchedule(mailbox, tracker);
+        this.isRecovered = mailbox.isActive();
     }
 
     DeliveryTracker tracker() {
@@ -95,7 +95,7 @@ final class MessageRelay {
     }
 
     EntityName self() {
-        return new EntityName(typeContext.typeName(), activation.entityId());
+        return new EntityName(typeContext.typeName(), mailbox.entityId());
     }
 
     ReminderSchedule reminders() {
@@ -108,7 +108,7 @@ final class MessageRelay {
      */
     void onRecovered() {
         isRecovered = true;
-        tracker.restoreRetryState(activation.deliveryProgress().takeRetryState(activation.entityId()));
+        tracker.restoreRetryState(mailbox.shard().deliveryProgress().takeRetryState(mailbox.entityId()));
         publishUnanswered();
         removeResolvedFailures();
         reminders.restoreWakeup();
@@ -154,13 +154,13 @@ final class MessageRelay {
 
     /** Stops listing the messages and reminders that are no longer pending as overdue. */
     void removeResolvedFailures() {
-        activation.deliveryProgress().failedAttempts().removeResolved(activation.entityId(), tracker);
+        mailbox.shard().deliveryProgress().failedAttempts().removeResolved(mailbox.entityId(), tracker);
     }
 
     /** Starts the settlement queries and deliveries that can unblock a write. */
     void startUnblocking(WriteBlockedException blocked) {
         if (blocked.isErasure()) {
-            lastErasureAttemptNanos = activation.platform().nanoTime();
+            lastErasureAttemptNanos = mailbox.platform().nanoTime();
         }
         sendPending();
     }
@@ -168,7 +168,7 @@ final class MessageRelay {
     /** Hands the delivery progress to the next instance. */
     void close() {
         if (isRecovered) {
-            activation.deliveryProgress().saveRetryState(activation.entityId(), tracker.retryState());
+            mailbox.shard().deliveryProgress().saveRetryState(mailbox.entityId(), tracker.retryState());
         }
     }
 
@@ -177,9 +177,9 @@ final class MessageRelay {
         UnansweredMessages unanswered = null;
         if (outbox != null && outbox.unansweredCount() > 0) {
             Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(outbox.oldestUnsettledNumber()));
-            unanswered = new UnansweredMessages(activation.entityId(), outbox.unansweredCount(), oldest);
+            unanswered = new UnansweredMessages(mailbox.entityId(), outbox.unansweredCount(), oldest);
         }
-        activation.deliveryProgress().setUnanswered(activation.entityId(), unanswered);
+        mailbox.shard().deliveryProgress().setUnanswered(mailbox.entityId(), unanswered);
     }
 
     /**
@@ -190,12 +190,12 @@ final class MessageRelay {
         Outbox outbox = tracker.outbox();
         if (outbox != null) {
             for (OutgoingMessage message :
-                    outbox.takeMessagesToSend(activation.platform().nanoTime())) {
+                    outbox.takeMessagesToSend(mailbox.platform().nanoTime())) {
                 typeContext
                         .outboxSender()
                         .send(message, outbox.deduplicationKeyOf(message, self()))
                         .whenComplete(
-                                (reply, failure) -> activation.tell(new SendOutcome(message.number(), reply, failure)));
+                                (reply, failure) -> mailbox.tell(new SendOutcome(message.number(), reply, failure)));
             }
             scheduleNextAttempt(outbox);
             publishUnanswered();
@@ -211,7 +211,7 @@ final class MessageRelay {
     }
 
     private void sendSettlementQueries(Inbox inbox) {
-        if (inbox.isDraining() && activation.platform().nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
+        if (inbox.isDraining() && mailbox.platform().nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
             inbox.stopDraining();
         }
         for (HandledMessage handled : inbox.takeSendersToQuery()) {
@@ -219,12 +219,12 @@ final class MessageRelay {
                     .outboxSender()
                     .queryIsSettled(handled)
                     .whenComplete((isSettled, failure) ->
-                            activation.tell(new SettlementResult(handled, failure == null && isSettled)));
+                            mailbox.tell(new SettlementResult(handled, failure == null && isSettled)));
         }
     }
 
     private void scheduleNextAttempt(Outbox outbox) {
-        long nowNanos = activation.platform().nanoTime();
+        long nowNanos = mailbox.platform().nanoTime();
         long delayNanos = outbox.nanosUntilNextRetry(nowNanos);
         if (outbox.hasUnstoredSettlements()) {
             if (!isProgressFlushScheduled) {
@@ -240,11 +240,11 @@ final class MessageRelay {
     }
 
     private void scheduleTick(long delayNanos) {
-        long atNanos = activation.platform().nanoTime() + delayNanos;
+        long atNanos = mailbox.platform().nanoTime() + delayNanos;
         if (!isTickScheduled || atNanos - nextTickNanos < 0) {
             isTickScheduled = true;
             nextTickNanos = atNanos;
-            activation.tellAfter(Duration.ofNanos(Math.max(1, delayNanos)), new Tick(this, atNanos));
+            mailbox.tellAfter(Duration.ofNanos(Math.max(1, delayNanos)), new Tick(this, atNanos));
         }
     }
 
@@ -273,7 +273,7 @@ final class MessageRelay {
      * case it cannot be stored now.
      */
     boolean takeDueProgressFlush() {
-        boolean isDue = isProgressFlushScheduled && activation.platform().nanoTime() - progressFlushNanos >= 0;
+        boolean isDue = isProgressFlushScheduled && mailbox.platform().nanoTime() - progressFlushNanos >= 0;
         isProgressFlushScheduled &= !isDue;
         return isDue;
     }
@@ -311,14 +311,14 @@ final class MessageRelay {
 
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
-        activation
+        mailbox.shard()
                 .deliveryProgress()
                 .failedAttempts()
                 .recordMessage(self(), message, outbox.queuedBehindFirst(message.to()), outcome.isAnswer(), failure);
         int failures = outbox.onSendFailed(
                 message,
-                activation.platform().nanoTime(),
-                activation.platform().random().nextDouble(),
+                mailbox.platform().nanoTime(),
+                mailbox.platform().random().nextDouble(),
                 InboxNotice.probesOf(outcome.failure()));
         if (failures == FAILURES_BEFORE_WARNING) {
             LOG.warn(

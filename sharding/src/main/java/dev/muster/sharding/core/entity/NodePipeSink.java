@@ -12,15 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts the result of a pipe into the entity's mailbox.
  *
- * @param instance the instance that started the pipe
- * @param instanceNumber the number of that instance in its activation
+ * @param instanceNumber the {@linkplain PipeValidity number} of the instance that started the pipe
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
-        EntityInstance instance,
-        Activation activation,
-        LocalEntities entities,
+        EntityMailbox mailbox,
+        PipeValidity validity,
         int instanceNumber,
         @Nullable Duration resendInterval,
         @Nullable ObservedActivity span)
@@ -36,15 +34,15 @@ record NodePipeSink(
             span.end(Result.SUCCESS, null);
         }
         Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false);
-        if (!entities.typeContext().environment().tryRedirectPipeResult(result) && !activation.tell(result)) {
-            entities.counters().undeliveredRequests.increment();
+        if (!mailbox.entities().typeContext().environment().tryRedirectPipeResult(result) && !mailbox.tell(result)) {
+            mailbox.entities().counters().undeliveredRequests.increment();
         }
     }
 
     @Override
     public Runnable runBlocking(Runnable work) {
-        return entities.startBlockingCall(() -> {
-            EntityMdc mdc = EntityMdc.enter(activation);
+        return mailbox.entities().startBlockingCall(() -> {
+            EntityMdc mdc = EntityMdc.enter(mailbox);
             try {
                 runInSpan(work);
             } finally {
@@ -55,7 +53,7 @@ record NodePipeSink(
 
     @Override
     public boolean isInstanceStopped() {
-        return !activation.isCurrent(instance);
+        return !validity.isCurrent(instanceNumber);
     }
 
     private void runInSpan(Runnable work) {

@@ -32,23 +32,22 @@ public final class OverdueWork implements Extension {
     /** Returns the overdue work of a simulated node, which has no actor system of its own. */
     public static OverdueWork ofShards(Collection<ShardHost> hosts) {
         OverdueWork work = new OverdueWork();
-        hosts.forEach(work::register);
+        work.shards.addAll(hosts);
         return work;
     }
 
-    void register(ShardHost shard) {
+    /** Makes a shard's overdue work visible to operators until the shard stops. */
+    public void publish(ShardHost shard) {
         shards.add(shard);
-    }
-
-    void unregister(ShardHost shard) {
-        shards.remove(shard);
+        shard.whenStopped(() -> shards.remove(shard));
     }
 
     /** Returns this node's overdue items, oldest first. This reads only memory, and activates no entity. */
     public List<OverdueItem> list(Duration minAge, long nowMillis) {
         return shards.stream()
                 .flatMap(shard -> Stream.concat(
-                        shard.deliveryProgress().failedAttempts().stream(), shard.unreadableEntities().stream()))
+                        shard.context().deliveryProgress().failedAttempts().stream(),
+                        shard.context().unreadableEntities().stream()))
                 .filter(item -> item.isStart() || Math.max(0, nowMillis - item.sinceMillis()) >= minAge.toMillis())
                 .sorted(Comparator.comparingLong(OverdueItem::sinceMillis))
                 .toList();
@@ -63,8 +62,8 @@ public final class OverdueWork implements Extension {
     public Optional<RepairCommand> submit(EntityName entity, String key, RepairCommand.Action action) {
         for (ShardHost shard : shards) {
             OverdueItem item = key.equals(OverdueItem.START_KEY)
-                    ? shard.unreadableEntities().find(entity.id())
-                    : shard.deliveryProgress().failedAttempts().find(entity.id(), key);
+                    ? shard.context().unreadableEntities().find(entity.id())
+                    : shard.context().deliveryProgress().failedAttempts().find(entity.id(), key);
             if (item != null && item.entity().equals(entity)) {
                 RepairCommand command = new RepairCommand(item, action);
                 if (item.isStart()) {
@@ -85,7 +84,7 @@ public final class OverdueWork implements Extension {
             return;
         }
         String entityId = command.item().entity().id();
-        shard.entities().restartTracker().reset(entityId);
+        shard.context().entities().restartTracker().reset(entityId);
         shard.wake(entityId);
         command.onRetried("it leaves the list once it has recovered");
     }

@@ -45,7 +45,7 @@ final class ParkedRequests {
     /** Further replies are left to the next write. */
     private static final int MAX_REPLY_BYTES_PER_WRITE = 1 << 20;
 
-    private final Activation activation;
+    private final EntityMailbox mailbox;
     private final EntityBehavior behavior;
     private final EntityTypeContext typeContext;
 
@@ -68,8 +68,8 @@ final class ParkedRequests {
     /** The mailbox message for a reply that was given outside the entity's own code. */
     record LateReply(Runnable action) {}
 
-    ParkedRequests(Activation activation, EntityBehavior behavior, EntityTypeContext typeContext) {
-        this.activation = activation;
+    ParkedRequests(EntityMailbox mailbox, EntityBehavior behavior, EntityTypeContext typeContext) {
+        this.mailbox = mailbox;
         this.behavior = behavior;
         this.typeContext = typeContext;
     }
@@ -90,7 +90,7 @@ final class ParkedRequests {
             register(parked, delivery).setReply(null, unstored.reply());
             parked.release();
         } else {
-            activation.unstoredReplies().add(unstored);
+            mailbox.shard().unstoredReplies().add(unstored);
             delivery.replyTo().replyEncoded(refusal);
         }
     }
@@ -143,7 +143,7 @@ final class ParkedRequests {
     }
 
     private boolean isLongAgo(long nanos) {
-        return activation.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
+        return mailbox.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
     }
 
     /**
@@ -156,12 +156,12 @@ final class ParkedRequests {
             return;
         }
         if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
-            erasureBlockedNanos = activation.platform().nanoTime();
+            erasureBlockedNanos = mailbox.platform().nanoTime();
         }
         long endNanos = erasureBlockedNanos + Backlog.HAND_OFF_GRACE_NANOS;
         boolean mayEndCall = behavior.hasAfterCommitActions();
         BooleanSupplier isOver = () -> !hasUnansweredCall()
-                || (activation.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
+                || (mailbox.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
         if (!isOver.getAsBoolean()) {
             throw new WriteBlockedException("a parked request is waiting for its pipe", true, isOver);
         }
@@ -195,7 +195,7 @@ final class ParkedRequests {
                     replies.add(new StoredReply(
                             key,
                             WireNames.nameOf(parked.requestType),
-                            activation.platform().currentTimeMillis(),
+                            mailbox.platform().currentTimeMillis(),
                             reply));
                 } else if (parked.key instanceof OutboxMessageKey key) {
                     messages.add(new HandledMessage(key.origin(), key.number(), reply));
@@ -226,8 +226,7 @@ final class ParkedRequests {
         if (calls.isAnyRunning()) {
             EncodedReply failure = EncodedReply.failure(
                     ReplyStatus.ENTITY_FAILED,
-                    activation.label()
-                            + " was erased while a call for this request was running; its outcome is unknown");
+                    mailbox.label() + " was erased while a call for this request was running; its outcome is unknown");
             List.copyOf(bySource.values()).forEach(parked -> parked.failForGood(failure));
         }
     }
@@ -264,7 +263,7 @@ final class ParkedRequests {
         answered.stream()
                 .filter(parked -> parked.isReleased)
                 .map(given -> new UnstoredReplies.Entry(given.id, given.key, given.requestType, given.encodeReply()))
-                .forEach(activation.unstoredReplies()::add);
+                .forEach(mailbox.shard().unstoredReplies()::add);
         List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
     }
 
@@ -311,7 +310,7 @@ final class ParkedRequests {
                 copies.remove();
             }
             copies.add(delivery);
-            lastCopyNanos = activation.platform().nanoTime();
+            lastCopyNanos = mailbox.platform().nanoTime();
         }
 
         @Override
@@ -326,14 +325,14 @@ final class ParkedRequests {
 
         @Override
         public void failOverloaded() {
-            send(FailureCodec.evicted(activation.label(), DeferredReplyQueue.MAX_KEYED, true));
+            send(FailureCodec.evicted(mailbox.label(), DeferredReplyQueue.MAX_KEYED, true));
         }
 
         private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {
             if (behavior.tryDeferSend(this::release)) {
                 setReply(reply, rejection);
             } else {
-                activation.tell(new LateReply(() -> {
+                mailbox.tell(new LateReply(() -> {
                     setReply(reply, rejection);
                     release();
                 }));
@@ -368,7 +367,7 @@ final class ParkedRequests {
         }
 
         void failForGood(EncodedReply failure) {
-            activation.shareFinalOutcome(copies.getLast(), requestType, failure);
+            mailbox.shareOutcome(copies.getLast(), requestType, failure).makeFinal();
             send(failure);
         }
 
@@ -376,7 +375,7 @@ final class ParkedRequests {
             answered.remove(this);
             requeued.put(this, identityOf(input));
             isRewritten = false;
-            requeuedNanos = activation.platform().nanoTime();
+            requeuedNanos = mailbox.platform().nanoTime();
             queue.addKeyed(this);
         }
 
@@ -405,7 +404,7 @@ final class ParkedRequests {
             }
             RequestDelivery latest = copies.getLast();
             if (!isStored || (key instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
-                activation.shareOutcome(latest, requestType, encodeReply());
+                mailbox.shareOutcome(latest, requestType, encodeReply());
             }
             send(encodeReply());
         }

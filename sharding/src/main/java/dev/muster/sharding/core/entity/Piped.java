@@ -8,12 +8,9 @@ import java.util.function.Supplier;
  * context. The simple name of this class is a documented metric and span label, so it must not change.
  */
 record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend) {
-    /**
-     * Returns whether the result must be dropped. It outlives a failure of its instance, unless the entity has been
-     * erased or the work may be started again: by {@code onActivate}, or by the new pipe of a parked request.
-     */
+    /** Returns whether the result must be dropped; see {@link PipeValidity}. */
     boolean isObsolete() {
-        return sink.activation().isPipeDropped(sink.instanceNumber(), sink.resendInterval() != null);
+        return sink.validity().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
     }
 
     /** Postpones a result whose parked request may be about to start the work again, and returns whether it did. */
@@ -22,7 +19,7 @@ record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean 
         if (interval == null || hasAwaitedResend || !sink.isInstanceStopped()) {
             return false;
         }
-        sink.activation().tellAfter(interval, new Piped(sink, request, trace, true));
+        sink.mailbox().tellAfter(interval, new Piped(sink, request, trace, true));
         return true;
     }
 }

@@ -59,9 +59,8 @@ final class RecentOutcomes {
         }
 
         /** Keeps the failure of a stored message until its sender has stopped resending it. */
-        Entry makeFinal() {
+        void makeFinal() {
             isFinal = key instanceof OutboxMessageKey;
-            return this;
         }
 
         /** An outbox that restarts fetches a reply again, and never means to repeat a message that has succeeded. */

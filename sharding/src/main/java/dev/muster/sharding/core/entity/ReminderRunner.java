@@ -31,12 +31,12 @@ final class ReminderRunner {
 
     /** Fires one due reminder, or registers the next wake-up if there is none. Requires a node lease. */
     void fireNext(EntityInstance instance, MessageRelay relay) {
-        Activation activation = instance.activation();
+        EntityMailbox mailbox = instance.mailbox();
         ReminderSchedule schedule = relay.reminders();
         for (Reminder due = schedule.firstDue(); due != null; due = schedule.firstDue()) {
             fire(instance, relay, due);
-            if (activation.isWriting()) {
-                activation.requestWakeup(); // The next reminder goes through the mailbox, so that it does not starve
+            if (mailbox.isWriting()) {
+                mailbox.requestWakeup(); // The next reminder goes through the mailbox, so that it does not starve
                 // requests.
                 return;
             }
@@ -52,7 +52,7 @@ final class ReminderRunner {
             instance.endObservation(Result.REFUSED, null);
             LOG.warn(
                     "{} failed to decode its reminder [{}] and will retry later: [{}]",
-                    instance.activation().label(),
+                    instance.mailbox().label(),
                     due.name(),
                     RequestRejector.describeFailure(unreadable));
             relay.reminders().postpone(due, UNREADABLE_RETRY_DELAY, unreadable);

@@ -18,9 +18,12 @@ import org.slf4j.Logger;
  * shard's wake-up schedule up to date. {@link ReminderRunner} fires them. Not thread safe.
  */
 final class ReminderSchedule {
-    private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
+    private static final Logger LOG = OneLineLogger.of(ReminderSchedule.class);
 
-    private final Activation activation;
+    /** A blocked reminder is tried again this often, in case the end of its wait goes unnoticed. */
+    private static final Duration BLOCKED_RETRY_DELAY = Duration.ofSeconds(5);
+
+    private final EntityMailbox mailbox;
     private final DeliveryTracker tracker;
     /** The time that this instance has registered in the wake-up schedule. */
     private long registeredMillis = WakeupSchedule.NEVER;
@@ -29,20 +32,24 @@ final class ReminderSchedule {
 
     private boolean hasLoggedBlocked;
 
-    ReminderSchedule(Activation activation, DeliveryTracker tracker) {
-        this.activation = activation;
+    ReminderSchedule(EntityMailbox mailbox, DeliveryTracker tracker) {
+        this.mailbox = mailbox;
         this.tracker = tracker;
     }
 
     /** Starts a write, after registering a wake-up if the write adds work that needs an earlier one. */
     void startWrite(Runnable write) {
-        long wakeupMillis =
-                tracker.pendingWriteWakeupMillis(activation.platform().currentTimeMillis());
+        long wakeupMillis = tracker.pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis());
         if (wakeupMillis < registeredMillis) {
-            activation.registerWakeupThenWrite(wakeupMillis, () -> {
+            Runnable waitingWrite = () -> {
                 registeredMillis = wakeupMillis;
                 write.run();
-            });
+            };
+            mailbox.shard()
+                    .registerWakeup(
+                            mailbox.entityId(),
+                            wakeupMillis,
+                            failure -> mailbox.tell(new WakeupRegistered(tracker, waitingWrite, failure)));
         } else {
             write.run();
         }
@@ -52,14 +59,14 @@ final class ReminderSchedule {
     void restoreWakeup() {
         long wakeupMillis = nextWakeupMillis();
         if (wakeupMillis != WakeupSchedule.NEVER) {
-            activation.ensureWakeup(wakeupMillis);
+            mailbox.shard().registerWakeup(mailbox.entityId(), wakeupMillis, failure -> {});
         }
     }
 
     /** Replaces the entity's entry in the wake-up schedule with the time of its next work. */
     void updateWakeup() {
         registeredMillis = nextWakeupMillis();
-        activation.rescheduleWakeup(registeredMillis);
+        mailbox.shard().rescheduleWakeup(mailbox.entityId(), registeredMillis);
     }
 
     /** Avoids a wake-up for work that has been done since it was registered. Requires a node lease. */
@@ -76,19 +83,17 @@ final class ReminderSchedule {
     @Nullable
     Reminder firstDue() {
         Reminders reminders = tracker.reminders();
-        return reminders == null
-                ? null
-                : reminders.firstDue(activation.platform().currentTimeMillis());
+        return reminders == null ? null : reminders.firstDue(mailbox.platform().currentTimeMillis());
     }
 
     void postpone(Reminder reminder, Duration delay, Throwable cause) {
         Reminders reminders = tracker.reminders();
         if (reminders != null) {
-            reminders.postponeUntil(reminder, activation.platform().currentTimeMillis() + delay.toMillis());
-            activation
+            reminders.postponeUntil(reminder, mailbox.platform().currentTimeMillis() + delay.toMillis());
+            mailbox.shard()
                     .deliveryProgress()
                     .failedAttempts()
-                    .recordReminder(new EntityName(activation.entityType(), activation.entityId()), reminder, cause);
+                    .recordReminder(new EntityName(mailbox.entityType(), mailbox.entityId()), reminder, cause);
         }
     }
 
@@ -101,11 +106,11 @@ final class ReminderSchedule {
             hasLoggedBlocked = true;
             LOG.warn(
                     "{} is delaying its reminder [{}] because {}",
-                    activation.label(),
+                    mailbox.label(),
                     reminder.name(),
                     cause.getMessage());
         }
-        postpone(reminder, InputRetry.LONG_DELAY, cause);
+        postpone(reminder, BLOCKED_RETRY_DELAY, cause);
     }
 
     /** Resumes the reminders whose wait is over. Returns whether any is still blocked. */
@@ -122,7 +127,7 @@ final class ReminderSchedule {
                 return false;
             }
             reminders.postponeUntil(waiting.getKey(), 0);
-            activation.requestWakeup();
+            mailbox.requestWakeup();
             return true;
         });
         return !blocked.isEmpty();
@@ -130,6 +135,6 @@ final class ReminderSchedule {
 
     private long nextWakeupMillis() {
         return tracker.nextWakeupMillis(
-                activation.platform().currentTimeMillis(), activation.platform().nanoTime());
+                mailbox.platform().currentTimeMillis(), mailbox.platform().nanoTime());
     }
 }

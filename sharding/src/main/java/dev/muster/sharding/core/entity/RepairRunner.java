@@ -50,7 +50,7 @@ final class RepairRunner {
             discardMessage(instance, relay, command, message);
         } else if (reminder != null && command.action() == Action.RETRY) {
             Objects.requireNonNull(relay.tracker().reminders()).postponeUntil(reminder, 0);
-            instance.activation().requestWakeup();
+            instance.mailbox().requestWakeup();
             command.onRetried("its backoff has ended");
         } else if (reminder != null) {
             discardReminder(instance, relay, command, reminder);
@@ -67,7 +67,8 @@ final class RepairRunner {
             return;
         }
         // The answer may have arrived while the command was queued.
-        OverdueItem latest = instance.activation()
+        OverdueItem latest = instance.mailbox()
+                .shard()
                 .deliveryProgress()
                 .failedAttempts()
                 .find(relay.self().id(), command.item().key());
@@ -143,7 +144,7 @@ final class RepairRunner {
             command.refuse("the entity failed (" + FailedAttempts.describe(cause) + ")" + hint);
             throw failure;
         }
-        if (!instance.activation().isWriting()) {
+        if (!instance.mailbox().isWriting()) {
             command.refuse("the write has to wait until all members run the same release" + hint);
         }
     }

@@ -46,7 +46,7 @@ final class ReplyRunner {
             instance.endObservation(Result.REFUSED, null);
             relay.onDeliveryFailed(outbox, message, outcome, unreadable);
         }
-        if (!instance.activation().isWriting()) {
+        if (!instance.mailbox().isWriting()) {
             relay.sendPending();
         }
     }

@@ -74,10 +74,11 @@ final class RequestAdmission {
                         delivery,
                         request,
                         instance.behavior().handlers(),
-                        instance.activation().platform().currentTimeMillis())) {
+                        instance.mailbox().platform().currentTimeMillis())) {
             return null;
         }
-        UnstoredReplies.Entry unstored = instance.activation().unstoredReplies().take(delivery);
+        UnstoredReplies.Entry unstored =
+                instance.mailbox().shard().unstoredReplies().take(delivery);
         if (unstored != null) {
             tracker.clearCurrentInput();
             instance.getOrCreateParked().resume(unstored, delivery, request);
@@ -126,16 +127,18 @@ final class RequestAdmission {
      * and retries.
      */
     boolean admitOutboxMessage(
-            RequestDelivery delivery, OutboxMessageKey key, Activation activation, DeliveryTracker tracker) {
+            RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox, DeliveryTracker tracker) {
         Outbox outbox = tracker.outbox();
         // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
         // rejecting them could block the receiver that it is waiting for.
-        if (activation.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
+        InputQueue queue = mailbox.queueIfPresent();
+        if (queue != null && queue.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
             tracker.clearCurrentInput();
             delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
             return false;
         }
-        if (!activation.admitMessageAttempt(key)) {
+        FailedMessages failed = mailbox.failedMessagesIfPresent();
+        if (failed != null && !failed.admit(key, mailbox.platform().nanoTime())) {
             tracker.clearCurrentInput();
             delivery.replyTo()
                     .fail(

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
  * Fails and counts the requests that never reach an entity's handler. There is one for each entity type; thread safe.
  */
 final class RequestRejector {
-    private static final Logger LOG = OneLineLogger.of(RequestAdmission.class);
+    private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
 
     private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 

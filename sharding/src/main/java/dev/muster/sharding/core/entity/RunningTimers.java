@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The running timers of one entity instance. Not thread safe, except for {@link #isEmpty}: the instance owns it. */
 final class RunningTimers {
-    private final Activation activation;
+    private final EntityMailbox mailbox;
     private final Map<String, ScheduledTimer> timersByKey = new HashMap<>();
 
     /**
@@ -19,14 +19,14 @@ final class RunningTimers {
 
     private record ScheduledTimer(TimerFired timerFired, Cancellable timer) {}
 
-    RunningTimers(Activation activation) {
-        this.activation = activation;
+    RunningTimers(EntityMailbox mailbox) {
+        this.mailbox = mailbox;
     }
 
     /** Starts a timer, replacing any timer with the same key. */
     void start(TimerFired timerFired, Duration delay) {
-        ScheduledTimer replaced = timersByKey.put(
-                timerFired.key(), new ScheduledTimer(timerFired, activation.tellAfter(delay, timerFired)));
+        ScheduledTimer replaced =
+                timersByKey.put(timerFired.key(), new ScheduledTimer(timerFired, mailbox.tellAfter(delay, timerFired)));
         if (replaced != null) {
             replaced.timer().cancel();
         }
@@ -44,7 +44,7 @@ final class RunningTimers {
         if (timerFired.period() != null) {
             start(timerFired, timerFired.period());
         } else {
-            activation.markUsed();
+            mailbox.markUsed();
             timersByKey.remove(timerFired.key());
         }
     }
@@ -52,13 +52,13 @@ final class RunningTimers {
     void cancel(String key) {
         ScheduledTimer scheduled = timersByKey.remove(key);
         if (scheduled != null) {
-            activation.markUsed();
+            mailbox.markUsed();
             scheduled.timer().cancel();
         }
     }
 
     void cancelAll() {
-        activation.markUsed();
+        mailbox.markUsed();
         timersByKey.values().forEach(scheduled -> scheduled.timer().cancel());
         timersByKey.clear();
     }

@@ -1,10 +1,9 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.Remember;
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.Collection;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -21,16 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardHost {
     private final LocalEntities entities;
-    private final DeliveryProgress deliveryProgress;
-    private final RecentOutcomes recentOutcomes;
-    private final UnstoredReplies unstoredReplies;
-    private final UnreadableEntities unreadableEntities;
+    private final ShardContext shard;
+    private final Activation.Host activationHost;
     private final long epoch;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
-    private volatile boolean isStopping;
-    private volatile long stoppingSinceNanos;
-    private volatile boolean isStopped;
+    private volatile Runnable onStopped = () -> {};
     private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
 
     /** Sent to the owner actor when the stopping shard has no active entities left. */
@@ -41,10 +36,11 @@ public final class ShardHost {
     /** Creates the host for a shard whose owner actor has started the given ownership epoch. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
-        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
-        this.recentOutcomes = new RecentOutcomes(entities);
-        this.unstoredReplies = new UnstoredReplies(entities);
-        this.unreadableEntities = new UnreadableEntities(entities.typeContext());
+        this.shard = new ShardContext(entities, ownerActor);
+        this.activationHost = new Activation.Host(
+                shard,
+                new InputDispatcher(entities.typeContext(), entities.counters(), entities.rejector()),
+                this::onActivationClosed);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -58,37 +54,18 @@ public final class ShardHost {
         return entities.wakeupPermits();
     }
 
-    /**
-     * Makes the shard's overdue work visible to operators until {@link #stopAndAwait}. Simulations do not call this,
-     * because they reuse their actor system.
-     */
-    public void publishOverdueWork() {
-        entities.overdueWork().register(this);
+    /** Sets the action that {@link #stopAndAwait} runs first. */
+    void whenStopped(Runnable action) {
+        onStopped = action;
     }
 
-    LocalEntities entities() {
-        return entities;
-    }
-
-    UnstoredReplies unstoredReplies() {
-        return unstoredReplies;
-    }
-
-    RecentOutcomes recentOutcomes() {
-        return recentOutcomes;
-    }
-
-    UnreadableEntities unreadableEntities() {
-        return unreadableEntities;
-    }
-
-    DeliveryProgress deliveryProgress() {
-        return deliveryProgress;
+    ShardContext context() {
+        return shard;
     }
 
     /** Returns the entities with unanswered outbox messages, whether or not they are active. */
     public Collection<UnansweredMessages> unanswered() {
-        return deliveryProgress.unanswered();
+        return shard.deliveryProgress().unanswered();
     }
 
     public long epoch() {
@@ -110,20 +87,15 @@ public final class ShardHost {
         }
     }
 
-    /** Returns whether the shard is about to stop and its entities are being passivated. */
-    boolean isStopping() {
-        return isStopping;
-    }
-
     /** Returns whether this type's entities are remembered, that is, reactivated automatically when the shard moves. */
     public boolean isRemembered() {
-        return entities.typeContext().settings().remember() == Remember.ENTITIES;
+        return shard.isRemembered();
     }
 
     /** Activates an entity without a request. The owner actor calls this for remembered entities. */
     public void activate(String entityId) {
-        if (!isStopping) {
-            getOrCreateActivation(entityId).tell(LifecycleCommand.ACTIVATE);
+        if (!shard.isStopping()) {
+            getOrCreateActivation(entityId).tell(Control.ACTIVATE);
         }
     }
 
@@ -132,7 +104,7 @@ public final class ShardHost {
      * schedule.
      */
     public void wake(String entityId) {
-        while (!isStopping) {
+        while (!shard.isStopping()) {
             Activation activation = getOrCreateActivation(entityId);
             if (activation.requestWakeup()) {
                 return;
@@ -143,11 +115,11 @@ public final class ShardHost {
 
     /**
      * Enqueues an operator's command, which activates its entity if needed. The caller need not enter the shard's gate:
-     * the activation is in the map before it checks {@link #isStopping}, so it is either passivated or never started.
+     * the activation is in the map before it checks {@link ShardContext#isStopping}, so it is either passivated or never started.
      */
     void submitRepair(RepairCommand command) {
         String entityId = command.item().entity().id();
-        while (!isStopping) {
+        while (!shard.isStopping()) {
             Activation activation = getOrCreateActivation(entityId);
             if (activation.tell(command)) {
                 return;
@@ -158,28 +130,17 @@ public final class ShardHost {
     }
 
     /**
-     * Removes a passivated entity from the list of remembered entities, unless it was passivated because the shard is
-     * stopping.
-     */
-    void removeFromRemembered(Activation activation) {
-        if (isRemembered() && !isStopping) {
-            ownerActor.tell(new RememberedEntitiesActor.Remove(activation.entityId()), ActorRef.noSender());
-        }
-    }
-
-    /**
      * Passivates all entities after they have handled their queued messages. The owner actor then receives
      * {@link AllPassivated}.
      */
     public void passivateAll() {
-        stoppingSinceNanos = entities.platform().nanoTime();
-        isStopping = true;
-        entities.onShardStopping(this);
-        activations.values().forEach(activation -> activation.tell(LifecycleCommand.PASSIVATE));
+        shard.markStopping(entities.platform().nanoTime());
+        entities.onShardStopping(activations.values());
+        activations.values().forEach(activation -> activation.tell(Control.PASSIVATE));
         notifyOwnerIfEmpty();
     }
 
-    void onActivationClosed(Activation activation) {
+    private void onActivationClosed(Activation activation) {
         activations.remove(activation.entityId(), activation);
         notifyOwnerIfEmpty();
         completeStopIfEmpty();
@@ -191,22 +152,12 @@ public final class ShardHost {
      * thread waits for it: the shard must not start on another node while an entity is still active here.
      */
     public void stopAndAwait() {
-        isStopped = true;
-        entities.overdueWork().unregister(this);
-        activations.values().forEach(activation -> activation.tell(LifecycleCommand.TERMINATE));
+        shard.markStopped();
+        onStopped.run();
+        activations.values().forEach(activation -> activation.tell(Control.TERMINATE));
         completeStopIfEmpty();
         allEntitiesStopped.join();
-        deliveryProgress.clear();
-    }
-
-    /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
-    boolean isStopped() {
-        return isStopped;
-    }
-
-    /** Returns the time since {@link #passivateAll} was called. */
-    long stoppingForNanos(long nowNanos) {
-        return nowNanos - stoppingSinceNanos;
+        shard.deliveryProgress().clear();
     }
 
     public Collection<Activation> activations() {
@@ -226,18 +177,15 @@ public final class ShardHost {
         return activation == null ? "" : activation.describeProgress();
     }
 
-    /** Returns the types and IDs of the active entities, for log messages. */
-    List<String> activeEntityLabels() {
-        return activations.values().stream().map(Activation::label).sorted().toList();
-    }
-
     private Activation getOrCreateActivation(String entityId) {
         Activation existing = activations.get(entityId);
-        return existing == null ? activations.computeIfAbsent(entityId, id -> new Activation(this, id)) : existing;
+        return existing == null
+                ? activations.computeIfAbsent(entityId, id -> new Activation(activationHost, id))
+                : existing;
     }
 
     private void notifyOwnerIfEmpty() {
-        if (isStopping && activations.isEmpty()) {
+        if (shard.isStopping() && activations.isEmpty()) {
             ownerActor.tell(AllPassivated.INSTANCE, ActorRef.noSender());
         }
     }
@@ -247,7 +195,7 @@ public final class ShardHost {
      * checks the flag, so at least one of them sees both conditions.
      */
     private void completeStopIfEmpty() {
-        if (isStopped && activations.isEmpty()) {
+        if (shard.isStopped() && activations.isEmpty()) {
             allEntitiesStopped.complete(null);
         }
     }

@@ -47,6 +47,10 @@ final class Stash {
         requestCount -= before - messages.size();
     }
 
+    boolean isEmpty() {
+        return messages.isEmpty();
+    }
+
     boolean anyMatch(Predicate<Object> condition) {
         return messages.stream().anyMatch(condition);
     }

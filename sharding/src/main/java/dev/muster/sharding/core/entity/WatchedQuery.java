@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** One query that nodes are watching on one entity instance, with its latest reply. Not thread safe. */
 final class WatchedQuery {
@@ -27,16 +28,14 @@ final class WatchedQuery {
     }
 
     /** Runs the query's handler, unless the entity has handled nothing since the last time. */
-    void refresh(EntityInstance instance, EntityTypeContext typeContext, long changeCount) {
+    void refresh(EntityMailbox mailbox, Function<Object, BehaviorOutput> evaluate, long changeCount) {
         if (!isStale(changeCount)) {
             return;
         }
         evaluatedAt = changeCount;
-        BehaviorOutput output = typeContext.protocol().hasVoidReply(request.getClass())
-                ? instance.behavior().rejectQuery(request, "has no reply to it")
-                : instance.evaluateQuery(request);
+        BehaviorOutput output = evaluate.apply(request);
         try {
-            reply = encode(output, instance, typeContext);
+            reply = encode(output, mailbox);
         } catch (Throwable thrown) { // Encoding runs the reply's accessors, which are user code.
             reply = EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(thrown));
         }
@@ -44,7 +43,8 @@ final class WatchedQuery {
         hash = (digest.getMostSignificantBits() ^ digest.getLeastSignificantBits()) & Long.MAX_VALUE;
     }
 
-    private EncodedReply encode(BehaviorOutput output, EntityInstance instance, EntityTypeContext typeContext) {
+    private EncodedReply encode(BehaviorOutput output, EntityMailbox mailbox) {
+        EntityTypeContext typeContext = mailbox.entities().typeContext();
         if (output instanceof BehaviorOutput.Reply value) {
             Cbor encoded = typeContext.protocol().encodeReply(request.getClass(), value.value());
             typeContext
@@ -55,7 +55,7 @@ final class WatchedQuery {
         if (output instanceof BehaviorOutput.Fail fail) {
             return EncodedReply.failure(
                     ReplyStatus.ENTITY_FAILED,
-                    instance.activation().label() + " failed: " + RequestRejector.describeFailure(fail.cause()));
+                    mailbox.label() + " failed: " + RequestRejector.describeFailure(fail.cause()));
         }
         return EncodedReply.failure(ReplyStatus.REJECTED, ((BehaviorOutput.Reject) output).reason());
     }

@@ -1,8 +1,11 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.Update.GapReason;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.core.storage.EntityGenerations;
+import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +54,10 @@ final class Watchers {
 
     private static final int REST_FACTOR = 9;
 
-    private final EntityInstance instance;
-    private final Activation activation;
+    private final EntityBehavior behavior;
+    private final EntityStorage storage;
+    private final Function<Object, BehaviorOutput> evaluateQuery;
+    private final EntityMailbox mailbox;
     private final EntityTypeContext typeContext;
     private final Map<EncodedValue, WatchedQuery> queries = new HashMap<>();
     private final Map<Poller, Poll> queryPolls = new LinkedHashMap<>();
@@ -87,12 +93,18 @@ final class Watchers {
         }
     }
 
-    Watchers(EntityInstance instance, EntityTypeContext typeContext) {
-        this.instance = instance;
-        this.activation = instance.activation();
-        this.typeContext = typeContext;
-        this.restUntilNanos = activation.platform().nanoTime();
-        activation.platform().scheduleAsHeartbeat(() -> activation.tellAfter(TICK_INTERVAL, new Tick(this)));
+    Watchers(
+            EntityMailbox mailbox,
+            EntityBehavior behavior,
+            EntityStorage storage,
+            Function<Object, BehaviorOutput> evaluateQuery) {
+        this.mailbox = mailbox;
+        this.behavior = behavior;
+        this.storage = storage;
+        this.evaluateQuery = evaluateQuery;
+        this.typeContext = mailbox.entities().typeContext();
+        this.restUntilNanos = mailbox.platform().nanoTime();
+        mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
     }
 
     /**
@@ -132,7 +144,7 @@ final class Watchers {
             requestRefresh();
             return false;
         }
-        query.refresh(instance, typeContext, changeCount);
+        query.refresh(mailbox, evaluateQuery, changeCount);
         if (mayWait && query.isKnownTo(poll.key())) {
             return false;
         }
@@ -142,17 +154,17 @@ final class Watchers {
 
     /** The lease may have expired while the handler ran, and another owner may have moved on since. */
     private void answerQuery(Poll poll, WatchedQuery query) {
-        if (instance.hasLease()) {
+        if (mailbox.entities().hasLease()) {
             poll.reply(query.answer(poll.key()));
         } else {
-            poll.delivery().replyTo().requestRetry(poll.delivery(), activation.label() + " has no lease");
+            poll.delivery().replyTo().requestRetry(poll.delivery(), mailbox.label() + " has no lease");
         }
     }
 
     private boolean tryAnswerFromLog(Poll poll, boolean mayWait) {
         UpdateLog current = getOrCreateLog();
         if (current == null) {
-            poll.reply(EncodedReply.failure(ReplyStatus.REJECTED, activation.label() + " is not event sourced"));
+            poll.reply(EncodedReply.failure(ReplyStatus.REJECTED, mailbox.label() + " is not event sourced"));
             return true;
         }
         if (mayWait && current.isAtHead(poll.key())) {
@@ -168,19 +180,19 @@ final class Watchers {
     }
 
     private @Nullable UpdateLog getOrCreateLog() {
-        UpdateLog topic = instance.behavior().topicLog();
+        UpdateLog topic = behavior.topicLog();
         if (log == null && topic != null) {
-            topic.initEpoch(activation.platform().random().nextLong());
+            topic.initEpoch(mailbox.platform().random().nextLong());
             log = topic;
         } else if (log == null && typeContext.protocol().isEventSourced()) {
-            log = UpdateLog.forEvents(instance.lastSequenceNr());
+            log = UpdateLog.forEvents(storage.lastSequenceNr());
         }
         return log;
     }
 
     /** Replies from another thread, so that the entity does not wait for the store. */
     private void answerFromJournal(Poll poll, long head) {
-        String persistenceId = TypeStorage.persistenceIdOf(typeContext.typeName(), activation.entityId());
+        String persistenceId = TypeStorage.persistenceIdOf(typeContext.typeName(), mailbox.entityId());
         CompletionStage<?> unused = typeContext
                 .environment()
                 .eventHistory()
@@ -190,7 +202,7 @@ final class Watchers {
                                 ? page.toResult(0, findGap(page)).toReply()
                                 : EncodedReply.failure(
                                         ReplyStatus.OVERLOADED,
-                                        "failed to read the events of " + activation.label() + ": "
+                                        "failed to read the events of " + mailbox.label() + ": "
                                                 + RequestRejector.describeFailure(PipeCalls.unwrapCause(failure)))));
     }
 
@@ -207,7 +219,7 @@ final class Watchers {
 
     void onWriteCommitted() {
         if (log != null) {
-            long nowMillis = activation.platform().currentTimeMillis();
+            long nowMillis = mailbox.platform().currentTimeMillis();
             for (Envelope entry : uncommittedEntries) {
                 log.append(entry instanceof StoredEvent stored ? stored.event() : null, nowMillis);
             }
@@ -235,17 +247,17 @@ final class Watchers {
             return;
         }
         isRefreshPending = true;
-        long restNanos = restUntilNanos - activation.platform().nanoTime();
+        long restNanos = restUntilNanos - mailbox.platform().nanoTime();
         if (restNanos > 0) {
-            activation.tellAfter(Duration.ofNanos(restNanos), new Refresh(this));
+            mailbox.tellAfter(Duration.ofNanos(restNanos), new Refresh(this));
         } else {
-            activation.tell(new Refresh(this));
+            mailbox.tell(new Refresh(this));
         }
     }
 
     /** Performs a command. Returns false if nobody is watching anymore. */
     boolean perform(Command command) {
-        if (!instance.hasLease()) {
+        if (!mailbox.entities().hasLease()) {
             returnParkedPolls("has no lease");
         }
         if (command instanceof Refresh) {
@@ -257,17 +269,17 @@ final class Watchers {
 
     private void refresh() {
         isRefreshPending = false;
-        long startNanos = activation.platform().nanoTime();
+        long startNanos = mailbox.platform().nanoTime();
         for (Iterator<Poll> polls = queryPolls.values().iterator(); polls.hasNext(); ) {
             Poll poll = polls.next();
             WatchedQuery query = Objects.requireNonNull(queries.get(poll.payload()));
-            query.refresh(instance, typeContext, changeCount);
+            query.refresh(mailbox, evaluateQuery, changeCount);
             if (!query.isKnownTo(poll.key())) {
                 polls.remove();
                 answerQuery(poll, query);
             }
         }
-        long endNanos = activation.platform().nanoTime();
+        long endNanos = mailbox.platform().nanoTime();
         // One slow refresh may have been a pause of the JVM, which a rest would multiply.
         long elapsedNanos = Math.min(lastRefreshNanos, endNanos - startNanos);
         lastRefreshNanos = endNanos - startNanos;
@@ -292,13 +304,13 @@ final class Watchers {
         ticks++;
         queries.keySet().retainAll(recentlyPolled);
         if (log != null) {
-            log.trim(activation.platform().currentTimeMillis());
+            log.trim(mailbox.platform().currentTimeMillis());
             log = recentlyPolled.contains(WatchKey.NO_QUERY) ? log : null;
         }
         boolean isWatched = !recentlyPolled.isEmpty();
         recentlyPolled.clear();
         if (isWatched) {
-            activation.platform().scheduleAsHeartbeat(() -> activation.tellAfter(TICK_INTERVAL, new Tick(this)));
+            mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
         }
         return isWatched;
     }
@@ -312,7 +324,7 @@ final class Watchers {
         for (Map<Poller, Poll> parked : List.of(queryPolls, logPolls)) {
             parked.values()
                     .forEach(poll ->
-                            poll.delivery().replyTo().requestRetry(poll.delivery(), activation.label() + " " + reason));
+                            poll.delivery().replyTo().requestRetry(poll.delivery(), mailbox.label() + " " + reason));
             parked.clear();
         }
     }

@@ -17,6 +17,15 @@ import org.jspecify.annotations.Nullable;
 final class WriteEncoder {
     private WriteEncoder() {}
 
+    /** The instance whose write is encoded. */
+    interface Writer extends EntityStorage.Instance {
+        @Nullable
+        ParkedRequests parkedIfPresent();
+
+        /** Is called before events are applied for a write that may still be discarded. */
+        void backUpState();
+    }
+
     /**
      * Returns the encoded write for an output, or null if the output stores nothing. For an erasure, it only checks
      * that the entity can be erased now.
@@ -29,7 +38,7 @@ final class WriteEncoder {
             BehaviorOutput effect,
             EntityTypeContext typeContext,
             EntityStorage storage,
-            EntityInstance instance,
+            Writer instance,
             ActiveObservation observation,
             boolean isFromCaller) {
         typeContext.environment().checkEffect(effect);
@@ -83,7 +92,7 @@ final class WriteEncoder {
      */
     private static DeliveryRecord prepareDeliveryChanges(
             EntityTypeContext typeContext,
-            EntityInstance instance,
+            Writer instance,
             ActiveObservation observation,
             boolean isFromCaller,
             List<Object> events) {
@@ -141,10 +150,7 @@ final class WriteEncoder {
      * it each time.
      */
     private static DeliveryRecord prepareFullDeliveryState(
-            EntityTypeContext typeContext,
-            EntityInstance instance,
-            ActiveObservation observation,
-            boolean isFromCaller) {
+            EntityTypeContext typeContext, Writer instance, ActiveObservation observation, boolean isFromCaller) {
         prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, List.of());
         DeliveryTracker tracker = instance.trackerIfPresent();
         return tracker == null ? DeliveryRecord.EMPTY : tracker.snapshotAfterPendingWrite();

@@ -1,0 +1,59 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.lifecycle.Conditions;
+import dev.muster.sharding.core.lifecycle.Lifecycle;
+
+/** Reads the conditions for an entity's lifecycle from its node, its shard and its queue. */
+record ActivationConditions(EntityMailbox mailbox) implements Conditions {
+    @Override
+    public boolean hasLease() {
+        return mailbox.entities().hasLease();
+    }
+
+    @Override
+    public boolean isRemembered() {
+        return mailbox.shard().isRemembered();
+    }
+
+    @Override
+    public boolean isShardStopping() {
+        return mailbox.shard().isStopping();
+    }
+
+    @Override
+    public boolean isShardStopped() {
+        return mailbox.shard().isStopped();
+    }
+
+    @Override
+    public boolean isPastStopDeadline() {
+        return mailbox.shard().stoppingForNanos()
+                >= mailbox.entities().typeContext().settings().stopDeadline().toNanos();
+    }
+
+    @Override
+    public boolean canRestart() {
+        return mailbox.entities()
+                .restartTracker()
+                .failureStreak(mailbox.entityId())
+                .canRestart(mailbox.platform().nanoTime());
+    }
+
+    @Override
+    public boolean hasQueuedRequests() {
+        InputQueue queue = mailbox.queueIfPresent();
+        return queue != null && queue.hasRequests();
+    }
+
+    @Override
+    public boolean hasQueuedWork() {
+        InputQueue queue = mailbox.queueIfPresent();
+        return queue != null && queue.hasWork(message -> Lifecycle.requiresActivation(Inputs.classOf(message)));
+    }
+
+    @Override
+    public boolean hasBacklog() {
+        InputQueue queue = mailbox.queueIfPresent();
+        return queue != null && queue.hasBacklog();
+    }
+}

@@ -1,0 +1,214 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.lifecycle.Input;
+import dev.muster.sharding.core.lifecycle.Lifecycle;
+import dev.muster.sharding.core.lifecycle.Phase;
+import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of an {@link Activation} that outlives the entity's instances: its identity, its queues and its
+ * {@link Lifecycle}. An instance and its collaborators see only this part. They can send the entity a message, but
+ * cannot start, stop or reach an instance. It is a superclass and not a separate object to keep an entity small.
+ *
+ * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
+ */
+abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Client {
+    private final ShardContext shard;
+    private final LocalEntities entities;
+    private final String id;
+    private final Lifecycle lifecycle = new Lifecycle();
+
+    /** Null while no message is waiting. */
+    private @Nullable InputQueue queue;
+
+    /** Null until the handler of a stored message has failed. */
+    private @Nullable FailedMessages failedMessages;
+
+    /** Null until an instance has started a pipe. */
+    private @Nullable PipeValidity pipes;
+
+    /**
+     * Written by many threads without synchronization, because {@link PassivationPolicy} tolerates slightly inaccurate
+     * values.
+     */
+    private long lastUsedNanos;
+
+    private int uses;
+
+    /**
+     * The value of {@link #uses} when the mailbox was last drained, minus the stashed requests. The difference from
+     * {@link #uses} estimates the queue length.
+     */
+    private int usesAtLastDrain;
+
+    EntityMailbox(ShardContext shard, String id) {
+        super(shard.entities().executor());
+        this.shard = shard;
+        this.entities = shard.entities();
+        this.id = id;
+        this.lastUsedNanos = entities.coarseNanos();
+    }
+
+    @Override
+    public final String entityId() {
+        return id;
+    }
+
+    @Override
+    public final String entityType() {
+        return entities.typeContext().typeName();
+    }
+
+    @Override
+    public final String node() {
+        return entities.nodeAddress();
+    }
+
+    @Override
+    public final String label() {
+        return entityType() + " [" + id + "]";
+    }
+
+    final ShardContext shard() {
+        return shard;
+    }
+
+    final LocalEntities entities() {
+        return entities;
+    }
+
+    final Platform platform() {
+        return entities.platform();
+    }
+
+    final Lifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    final boolean isActive() {
+        return lifecycle.phase() == Phase.ACTIVE;
+    }
+
+    final boolean isWriting() {
+        return lifecycle.isWriting();
+    }
+
+    /**
+     * Enqueues a request, or rejects it if the mailbox is full. Returns false if the mailbox is closed. Thread safe.
+     */
+    public final boolean deliver(RequestDelivery delivery) {
+        markUsed();
+        uses++;
+        if (uses - usesAtLastDrain > entities.maxQueuedRequests() && !isIdle()) {
+            rejectOverloaded(delivery);
+            return true;
+        }
+        return tell(delivery);
+    }
+
+    /**
+     * Rejects an ask on another thread, because completing it may run user callbacks. The calling thread is inside the
+     * shard's gate, and a hand-off waits for it to exit.
+     */
+    private void rejectOverloaded(RequestDelivery delivery) {
+        Runnable rejection = () -> entities.rejector().rejectOverloaded(delivery, entities.maxQueuedRequests());
+        if (delivery.replyTo().isOneWay()) {
+            rejection.run();
+        } else {
+            entities.executor().execute(rejection);
+        }
+    }
+
+    /**
+     * Activates the entity if needed, then fires due reminders and resends its outbox. Returns false if the mailbox is
+     * closed. Thread safe.
+     */
+    final boolean requestWakeup() {
+        return tell(Input.OwnWork.WAKEUP);
+    }
+
+    /** Enqueues a message after a delay. */
+    final Cancellable tellAfter(Duration delay, Object message) {
+        return entities.scheduleOnce(delay, () -> tell(message));
+    }
+
+    /** Restarts the idle timeout. Thread safe. */
+    final void markUsed() {
+        lastUsedNanos = entities.coarseNanos();
+    }
+
+    @Override
+    public long lastUsedNanos() {
+        return lastUsedNanos;
+    }
+
+    @Override
+    public final int uses() {
+        return uses;
+    }
+
+    @Override
+    final void beforeDrain() {
+        usesAtLastDrain = uses - (queue == null ? 0 : queue.stash().requestCount());
+    }
+
+    @Override
+    final boolean canCloseWhenEmpty() {
+        return lifecycle.phase() == Phase.INACTIVE;
+    }
+
+    final @Nullable InputQueue queueIfPresent() {
+        return queue;
+    }
+
+    final InputQueue getOrCreateQueue() {
+        if (queue == null) {
+            queue = new InputQueue(this, entities);
+        }
+        return queue;
+    }
+
+    final @Nullable InputQueue removeQueue() {
+        InputQueue removed = queue;
+        queue = null;
+        return removed;
+    }
+
+    /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
+    final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
+        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply);
+        tell(outcome);
+        if (queue != null) {
+            queue.stash().removeAnswered(shard.recentOutcomes()::tryAnswer);
+        }
+        return outcome;
+    }
+
+    final @Nullable FailedMessages failedMessagesIfPresent() {
+        return failedMessages;
+    }
+
+    final FailedMessages getOrCreateFailedMessages() {
+        if (failedMessages == null) {
+            failedMessages = new FailedMessages();
+        }
+        return failedMessages;
+    }
+
+    final @Nullable PipeValidity pipesIfPresent() {
+        return pipes;
+    }
+
+    final PipeValidity getOrCreatePipes() {
+        if (pipes == null) {
+            pipes = new PipeValidity();
+        }
+        return pipes;
+    }
+}

@@ -1,0 +1,134 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages that an entity has taken from its mailbox and cannot handle yet. They wait in the {@link Stash} while it
+ * recovers or writes, and in the {@link Backlog} behind a request that needs stored messages to be delivered first. It
+ * outlives a failed instance. An idle entity has none. Not thread safe.
+ */
+final class InputQueue {
+    private final MailboxRunner mailbox;
+    private final LocalEntities entities;
+    private final Stash stash = new Stash();
+
+    /** Null if no request is blocked. */
+    private @Nullable Backlog backlog;
+
+    InputQueue(MailboxRunner mailbox, LocalEntities entities) {
+        this.mailbox = mailbox;
+        this.entities = entities;
+    }
+
+    Stash stash() {
+        return stash;
+    }
+
+    boolean isEmpty() {
+        return backlog == null && stash.isEmpty();
+    }
+
+    /** Thread safe; the result may be stale. */
+    boolean hasBacklog() {
+        return backlog != null;
+    }
+
+    boolean hasRequests() {
+        return stash.requestCount() > 0 || (backlog != null && backlog.size() > 0);
+    }
+
+    /** Returns whether a blocked request is waiting, or a stashed message that meets the condition. */
+    boolean hasWork(Predicate<Object> isWork) {
+        return (backlog != null && !backlog.isFinished()) || stash.anyMatch(isWork);
+    }
+
+    /** Returns whether a request to erase the entity is blocked. */
+    boolean isWaitingToErase() {
+        return backlog != null && backlog.isWaitingToErase();
+    }
+
+    void stashOrRefuse(Object message) {
+        if (!stash.offer(message)) {
+            entities.rejector().rejectOverloaded((RequestDelivery) message, stash.requestCount());
+        }
+    }
+
+    /** Keeps a request that has to wait at the head of the backlog. */
+    void block(RequestDelivery delivery, WriteBlockedException blocked) {
+        if (backlog == null) {
+            backlog = new Backlog(
+                    entities.typeContext().settings().askTimeout(),
+                    entities.maxQueuedRequests(),
+                    entities.rejector()::rejectExpired,
+                    nowNanos());
+            backlog.add(delivery, nowNanos());
+            scheduleTick(backlog);
+        }
+        backlog.block(String.valueOf(blocked.getMessage()), blocked.isErasure(), blocked::canRetry);
+    }
+
+    /** Queues an ask or a tell behind the blocked request. Returns false if no request is blocked. */
+    boolean tryQueueBehindBlocked(RequestDelivery delivery) {
+        if (backlog != null && !backlog.add(delivery, nowNanos())) {
+            entities.rejector().rejectOverloaded(delivery, backlog.size());
+        }
+        return backlog != null;
+    }
+
+    /** Lets the backlog's time pass. Returns false for any message other than its tick. */
+    boolean tryTick(Object message) {
+        if (backlog == null || message != backlog) {
+            return false;
+        }
+        backlog.tick(nowNanos());
+        scheduleTick(backlog);
+        return true;
+    }
+
+    /** The backlog is its own tick message, so the ticks of an earlier one are ignored. */
+    private void scheduleTick(Backlog current) {
+        entities.scheduleOnce(Backlog.TICK_INTERVAL, () -> mailbox.tell(current));
+    }
+
+    /** Returns the next request of the backlog that can be handled now, if there is one. */
+    @Nullable
+    RequestDelivery pollBacklog() {
+        if (backlog == null) {
+            return null;
+        }
+        RequestDelivery next = backlog.poll(nowNanos());
+        if (next == null && backlog.isFinished()) {
+            backlog = null;
+        }
+        return next;
+    }
+
+    /** Lets the blocked request be tried again by a new instance. */
+    void unblock() {
+        if (backlog != null) {
+            backlog.unblock();
+        }
+    }
+
+    void startHandOffGracePeriod() {
+        if (backlog != null) {
+            backlog.startHandOffGracePeriod(nowNanos());
+        }
+    }
+
+    /** Passes all requests to {@code answer}, in order. The queue must not be used afterward. */
+    void drainRequests(Consumer<RequestDelivery> answer) {
+        if (backlog != null) {
+            backlog.drain().forEach(answer);
+        }
+        stash.drainRequests(answer);
+    }
+
+    private long nowNanos() {
+        return entities.platform().nanoTime();
+    }
+}

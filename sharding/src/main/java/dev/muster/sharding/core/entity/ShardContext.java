@@ -1,0 +1,99 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ActorRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the entities of one shard share on its owner: whether it is stopping, its wake-up schedule, and the records that
+ * have to outlive an activation. Thread safe.
+ */
+final class ShardContext {
+    private final LocalEntities entities;
+    private final ActorRef ownerActor;
+    private final DeliveryProgress deliveryProgress;
+    private final RecentOutcomes recentOutcomes;
+    private final UnstoredReplies unstoredReplies;
+    private final UnreadableEntities unreadableEntities;
+    private volatile boolean isStopping;
+    private volatile long stoppingSinceNanos;
+    private volatile boolean isStopped;
+
+    ShardContext(LocalEntities entities, ActorRef ownerActor) {
+        this.entities = entities;
+        this.ownerActor = ownerActor;
+        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
+        this.recentOutcomes = new RecentOutcomes(entities);
+        this.unstoredReplies = new UnstoredReplies(entities);
+        this.unreadableEntities = new UnreadableEntities(entities.typeContext());
+    }
+
+    LocalEntities entities() {
+        return entities;
+    }
+
+    DeliveryProgress deliveryProgress() {
+        return deliveryProgress;
+    }
+
+    RecentOutcomes recentOutcomes() {
+        return recentOutcomes;
+    }
+
+    UnstoredReplies unstoredReplies() {
+        return unstoredReplies;
+    }
+
+    UnreadableEntities unreadableEntities() {
+        return unreadableEntities;
+    }
+
+    boolean isRemembered() {
+        return entities.typeContext().settings().remember() == Remember.ENTITIES;
+    }
+
+    void markStopping(long nowNanos) {
+        stoppingSinceNanos = nowNanos;
+        isStopping = true;
+    }
+
+    void markStopped() {
+        isStopped = true;
+    }
+
+    /** Returns whether the shard is about to stop and its entities are being passivated. */
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    /** Returns the time since {@link #markStopping}. */
+    long stoppingForNanos() {
+        return entities.platform().nanoTime() - stoppingSinceNanos;
+    }
+
+    /** Stores a time by which the entity must be woken, and passes null or the failure to {@code whenStored}. */
+    void registerWakeup(String entityId, long wakeupMillis, Consumer<@Nullable Throwable> whenStored) {
+        tellOwner(new WakeupScheduleActor.Register(entityId, wakeupMillis, whenStored));
+    }
+
+    /** Replaces the entity's entry in the wake-up schedule with the given time. */
+    void rescheduleWakeup(String entityId, long wakeupMillis) {
+        tellOwner(new WakeupScheduleActor.Reschedule(entityId, wakeupMillis));
+    }
+
+    /** Repeats the scheduled wake-up that has activated the entity, if one has, after a delay. */
+    void retryWakeupLater(String entityId) {
+        tellOwner(new WakeupScheduleActor.ActivationFailed(entityId));
+    }
+
+    void tellOwner(Object message) {
+        ownerActor.tell(message, ActorRef.noSender());
+    }
+}

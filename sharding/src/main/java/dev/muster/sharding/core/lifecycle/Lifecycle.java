@@ -1,0 +1,403 @@
+package dev.muster.sharding.core.lifecycle;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.core.lifecycle.Input.Control;
+import dev.muster.sharding.core.lifecycle.Input.OwnWork;
+import dev.muster.sharding.core.lifecycle.Input.Poll;
+import dev.muster.sharding.core.lifecycle.Input.Request;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when one entity starts, handles an input, restarts and stops. Each method returns the {@link Output}s that
+ * the entity's mailbox has to perform. The result of an output, such as whether user code has thrown, comes back
+ * through another method.
+ *
+ * <pre>
+ *        request, wake-up         registered           recovered       persist, save
+ * INACTIVE ---------&gt; REGISTERING ---------&gt; RECOVERING ------&gt; ACTIVE -------------&gt; WRITING
+ *  ^  ^                    |                   |   ^            | | | ^                |  |
+ *  |  |                    |                   |   +- handler --+ | | +-- committed ---+  |
+ *  |  +---- failed --------+-------------------+       fails      | |                     |
+ *  |  +---- passivated -------------------------------------------+ | erase               |
+ *  |  +---- erased or failed ------ UNREGISTERING &lt;------ ERASING &lt;-+                     |
+ *  |  +---- store failed -----------------------------------------------------------------+
+ *  |
+ *  +-- backoff over -- BACKING_OFF &lt;-- a start or restart has to wait for its backoff
+ * </pre>
+ *
+ * <p>Only remembered entities pass through REGISTERING and UNREGISTERING. Inputs are handled only in ACTIVE. They are
+ * stashed while the entity waits for a store, and refused in BACKING_OFF. A write that the store rejects restarts the
+ * entity, like a failed handler. Without a node lease, an entity neither takes the journal fence nor runs
+ * {@code onActivate}, because it may be active on another node.
+ *
+ * <p>A wake-up and a settlement query only <em>probe</em> an inactive entity: they read its delivery state, and it goes
+ * from RECOVERING back to INACTIVE unless it has work to do. So neither runs {@code onActivate} nor makes an erased
+ * entity remembered.
+ *
+ * <p>Not thread safe. Another thread may read the phase, and may get a stale one.
+ */
+@Pure
+public final class Lifecycle {
+    // These are the outputs of every request, which should allocate nothing here.
+    private static final List<Output> NONE = List.of();
+    private static final List<Output> HANDLE = List.of(Output.HANDLE);
+    private static final List<Output> STASH = List.of(Output.STASH);
+    private static final List<Output> FINISH_INPUT = List.of(Output.FINISH_INPUT);
+    private static final List<Output> COMPLETE_WRITE = List.of(Output.COMPLETE_WRITE, Output.FINISH_INPUT);
+
+    private Phase phase = Phase.INACTIVE;
+
+    /** A passivation that is waiting for a write or for the queued messages. */
+    private @Nullable Control pendingPassivation;
+
+    /** Whether the entity is being recovered only to see if it has work. */
+    private boolean isProbing;
+
+    /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
+    private boolean isPassivated;
+
+    /** How a read, a write or a change to the list of remembered entities has ended. */
+    public enum StoreResult {
+        SUCCEEDED,
+        /** Nothing was written, and the entity can continue from its stored state. */
+        REJECTED,
+        /** The stored state is unknown, and another node may have taken over the entity. */
+        FAILED
+    }
+
+    /** Returns whether an input has to reach a handler, so that probing the entity is not enough. */
+    public static boolean requiresActivation(Input input) {
+        return input == Request.CALL || input == Request.REPAIR || input == Poll.POLL || input == Control.ACTIVATE;
+    }
+
+    public Phase phase() {
+        return phase;
+    }
+
+    /** Returns whether an input is waiting for its write or erasure. */
+    public boolean isWriting() {
+        return phase == Phase.WRITING || phase == Phase.ERASING || phase == Phase.UNREGISTERING;
+    }
+
+    /** Returns whether stashed messages can be passed to {@link #receive} without being stashed again. */
+    public boolean canUnstash() {
+        return phase == Phase.ACTIVE || phase == Phase.BACKING_OFF;
+    }
+
+    /** Decides what happens to the next message of the mailbox or the stash. */
+    public List<Output> receive(Input input, Conditions conditions) {
+        if (conditions.isShardStopped()) {
+            return isRouted(input) ? concat(abort(), List.of(Output.REFUSE_AS_STOPPED)) : abort();
+        }
+        return switch (phase) {
+            case INACTIVE -> receiveWhileInactive(input, conditions);
+            case ACTIVE -> receiveWhileActive(input, conditions);
+            case BACKING_OFF -> receiveWhileBackingOff(input, conditions);
+            case REGISTERING, RECOVERING, WRITING, ERASING, UNREGISTERING -> receiveWhileWaiting(input);
+        };
+    }
+
+    /** Returns whether the input has come through the shard's gate, and so cannot arrive after the hand-off began. */
+    private static boolean isRouted(Input input) {
+        return input == Request.CALL || input == Request.SETTLEMENT_QUERY || input == Poll.POLL;
+    }
+
+    private List<Output> receiveWhileInactive(Input input, Conditions conditions) {
+        isProbing = input == OwnWork.WAKEUP || input == Request.SETTLEMENT_QUERY;
+        if (input == OwnWork.PIPE_RESULT) {
+            return List.of(Output.COUNT_AS_UNDELIVERED);
+        }
+        boolean needsInstance = isProbing || requiresActivation(input);
+        if (!needsInstance || (!isRouted(input) && conditions.isShardStopping())) {
+            return NONE;
+        }
+        return input == Control.ACTIVATE ? start(conditions) : concat(STASH, start(conditions));
+    }
+
+    private List<Output> receiveWhileActive(Input input, Conditions conditions) {
+        if (input == OwnWork.WAKEUP) {
+            return List.of(conditions.hasLease() ? Output.RUN_DUE_WORK : Output.RETRY_WAKEUP_LATER);
+        }
+        if (input == Control.PASSIVATE || input == Control.EVICT) {
+            requestPassivation((Control) input);
+            return onQueueDrained();
+        }
+        return input instanceof Control ? NONE : HANDLE;
+    }
+
+    private List<Output> receiveWhileWaiting(Input input) {
+        if (input != Control.PASSIVATE && input != Control.EVICT) {
+            return input instanceof Control && input != Control.ACTIVATE ? NONE : STASH;
+        }
+        requestPassivation((Control) input);
+        return pendingPassivation == Control.PASSIVATE ? List.of(Output.ABORT_LONG_RECOVERY) : NONE;
+    }
+
+    private List<Output> receiveWhileBackingOff(Input input, Conditions conditions) {
+        if (input instanceof Control) {
+            phase = Phase.INACTIVE;
+            return receiveWhileInactive(input, conditions);
+        }
+        if (input instanceof Request || input == Poll.POLL) {
+            return List.of(Output.REFUSE_DURING_BACKOFF);
+        }
+        return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
+    }
+
+    /** Continues after the store has answered the current instance. */
+    public List<Output> onStoreResult(StoreResult result, Conditions conditions) {
+        boolean hasSucceeded = result == StoreResult.SUCCEEDED;
+        return switch (phase) {
+            case INACTIVE, BACKING_OFF -> NONE;
+            case REGISTERING -> hasSucceeded ? createInstance() : List.of(Output.FAIL_START);
+            case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
+            case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
+            case WRITING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded);
+            case ERASING, UNREGISTERING ->
+                hasSucceeded ? continueErasure(conditions) : stopAfterStoreFailure(conditions);
+        };
+    }
+
+    // Starting
+
+    private List<Output> start(Conditions conditions) {
+        if (!conditions.canRestart()) {
+            phase = Phase.BACKING_OFF;
+            return List.of(shouldBeRemembered(conditions) ? Output.SCHEDULE_RESTART : Output.SCHEDULE_END_OF_BACKOFF);
+        }
+        return concat(List.of(Output.OCCUPY_CAPACITY), shouldBeRemembered(conditions) ? register() : createInstance());
+    }
+
+    private boolean shouldBeRemembered(Conditions conditions) {
+        return !isProbing && conditions.isRemembered();
+    }
+
+    private List<Output> register() {
+        phase = Phase.REGISTERING;
+        return List.of(Output.ADD_TO_REMEMBERED);
+    }
+
+    private List<Output> createInstance() {
+        phase = Phase.RECOVERING;
+        return List.of(Output.CREATE_INSTANCE);
+    }
+
+    public List<Output> onInstanceCreated(boolean hasStorage, Conditions conditions) {
+        return hasStorage && conditions.hasLease() ? List.of(Output.RECOVER) : activate(conditions);
+    }
+
+    /**
+     * Continues after a recovery.
+     *
+     * @param hasDueWork whether the stored data contains work that can be done now
+     */
+    public List<Output> onRecovered(boolean hasDueWork, Conditions conditions) {
+        if (isProbing && !hasDueWork && !conditions.hasQueuedWork()) {
+            return List.of(Output.ANSWER_PROBES);
+        }
+        if (isProbing && conditions.isRemembered()) {
+            isProbing = false;
+            return concat(closeInstance(), register());
+        }
+        return activate(conditions);
+    }
+
+    public List<Output> onProbeAnswered() {
+        return deactivate();
+    }
+
+    private List<Output> activate(Conditions conditions) {
+        if (!conditions.hasLease()) {
+            return List.of(Output.FAIL_START_WITHOUT_LEASE);
+        }
+        phase = Phase.ACTIVE;
+        isProbing = false;
+        return List.of(Output.RUN_ON_ACTIVATE);
+    }
+
+    /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
+    public List<Output> onStartFailed(boolean isForLackOfLease, Conditions conditions) {
+        isProbing &= !conditions.hasQueuedWork();
+        // A missing lease is not the entity's failure, so it causes a backoff only where nothing else paces the
+        // retries.
+        List<Output> stop = isForLackOfLease && !shouldBeRemembered(conditions)
+                ? concat(List.of(Output.RETRY_WAKEUP_LATER), deactivate())
+                : deactivateAfterFailure(conditions);
+        return concat(stop, List.of(Output.REFUSE_QUEUED_AS_START_FAILED));
+    }
+
+    // Working
+
+    public List<Output> onInputHandled() {
+        return phase == Phase.ACTIVE ? FINISH_INPUT : NONE;
+    }
+
+    /** Is called while an output is being performed, when the instance has started a write. */
+    public void onWriteStarted() {
+        phase = Phase.WRITING;
+    }
+
+    /** Is called while an output is being performed, when the instance has started to erase the entity. */
+    public void onErasureStarted() {
+        phase = Phase.ERASING;
+    }
+
+    private List<Output> endWrite(boolean isCommitted) {
+        phase = Phase.ACTIVE;
+        if (!isCommitted) {
+            return List.of(Output.FAIL_REJECTED_WRITE);
+        }
+        return isPassivated ? concat(COMPLETE_WRITE, List.of(Output.CHECK_PASSIVATION)) : COMPLETE_WRITE;
+    }
+
+    /** A remembered entity leaves the shard's list before the erasure is acknowledged, so that it is not restarted. */
+    private List<Output> continueErasure(Conditions conditions) {
+        if (phase == Phase.ERASING && conditions.isRemembered()) {
+            phase = Phase.UNREGISTERING;
+            return List.of(Output.ERASE_FROM_REMEMBERED);
+        }
+        return List.of(Output.COMPLETE_ERASURE);
+    }
+
+    public List<Output> onErasureCompleted(Conditions conditions) {
+        return replaceInstance(List.of(Output.FORGET_DELIVERY_PROGRESS), conditions);
+    }
+
+    /** Deactivates the entity, and starts a new instance if requests have arrived during its last write. */
+    private List<Output> replaceInstance(List<Output> afterClosing, Conditions conditions) {
+        Control passivation = pendingPassivation;
+        List<Output> stop = concat(deactivate(), afterClosing);
+        if (!conditions.hasQueuedRequests()) {
+            return concat(stop, List.of(Output.CLEAR_QUEUE));
+        }
+        isProbing = !conditions.hasQueuedWork();
+        pendingPassivation = passivation;
+        return concat(stop, start(conditions));
+    }
+
+    // Failing
+
+    /**
+     * Restarts the entity from its stored state after user code has failed or a write was rejected.
+     *
+     * @param wasStoredWork whether the input was an outbox message, a reply to one or a reminder. These have their own
+     *     backoff, so their failure does not keep the entity from serving everything else
+     */
+    public List<Output> onHandlerFailed(boolean wasStoredWork) {
+        return wasStoredWork
+                ? concat(List.of(Output.RETRY_WAKEUP_LATER), restart())
+                : List.of(Output.RECORD_FAILURE, Output.RETRY_WAKEUP_LATER, Output.CHECK_BACKOFF);
+    }
+
+    public List<Output> restartOrBackOff(Conditions conditions) {
+        if (conditions.canRestart()) {
+            return restart();
+        }
+        List<Output> stop = deactivate();
+        return concat(concat(stop, restartLater(conditions)), List.of(Output.REFUSE_QUEUED_DURING_BACKOFF));
+    }
+
+    private List<Output> restart() {
+        return concat(closeInstance(), createInstance());
+    }
+
+    private List<Output> restartLater(Conditions conditions) {
+        if (conditions.isShardStopping()) {
+            return NONE;
+        }
+        phase = Phase.BACKING_OFF;
+        return List.of(Output.SCHEDULE_RESTART);
+    }
+
+    /** The stored state is unknown, and this node may no longer be the owner. */
+    private List<Output> stopAfterStoreFailure(Conditions conditions) {
+        List<Output> failure =
+                isWriting() ? List.of(Output.LOG_STORE_FAILURE, Output.FAIL_WRITE) : List.of(Output.LOG_STORE_FAILURE);
+        return concat(concat(failure, deactivateAfterFailure(conditions)), List.of(Output.REFUSE_QUEUED_AS_STOPPED));
+    }
+
+    private List<Output> deactivateAfterFailure(Conditions conditions) {
+        List<Output> stop = concat(List.of(Output.RECORD_FAILURE, Output.RETRY_WAKEUP_LATER), deactivate());
+        return shouldBeRemembered(conditions) ? concat(stop, restartLater(conditions)) : stop;
+    }
+
+    /** Stops the entity at once, failing any write in progress and all queued requests. */
+    public List<Output> abort() {
+        List<Output> write = isWriting() ? List.of(Output.ABANDON_WRITE) : NONE;
+        return concat(concat(write, deactivate()), List.of(Output.REFUSE_QUEUED_AS_STOPPED));
+    }
+
+    // Stopping
+
+    /** An eviction can be canceled, so it must not replace the passivation that a hand-off is waiting for. */
+    private void requestPassivation(Control command) {
+        pendingPassivation = pendingPassivation == Control.PASSIVATE ? Control.PASSIVATE : command;
+    }
+
+    /** Continues a pending passivation. Is called whenever the stash and the backlog have nothing to handle now. */
+    public List<Output> onQueueDrained() {
+        Control command = pendingPassivation;
+        if (command == null || phase != Phase.ACTIVE) {
+            return NONE;
+        }
+        pendingPassivation = null;
+        return List.of(command == Control.EVICT ? Output.CONFIRM_EVICTION : Output.DRAIN);
+    }
+
+    public List<Output> onEvictionConfirmed(Conditions conditions) {
+        return beginPassivation(Control.EVICT, conditions);
+    }
+
+    public List<Output> onDrainChecked(boolean hasBackgroundWork, Conditions conditions) {
+        return hasBackgroundWork && !conditions.isPastStopDeadline()
+                ? List.of(Output.RETRY_PASSIVATION_LATER)
+                : beginPassivation(Control.PASSIVATE, conditions);
+    }
+
+    /** The passivation stays pending, so that it starts over after the backlog or the write has finished. */
+    private List<Output> beginPassivation(Control command, Conditions conditions) {
+        pendingPassivation = command;
+        return List.of(conditions.hasBacklog() ? Output.START_GRACE_PERIOD : Output.STORE_DELIVERY_PROGRESS);
+    }
+
+    public List<Output> onProgressChecked() {
+        return isWriting() ? NONE : List.of(Output.RUN_ON_PASSIVATE, Output.CHECK_PASSIVATION);
+    }
+
+    /** Deactivates an entity whose {@code onPassivate} has run, unless it is still storing the replies from there. */
+    public List<Output> finishPassivation(Conditions conditions) {
+        if (isWriting()) {
+            isPassivated = true;
+            return NONE;
+        }
+        // During a hand-off, the entity stays on the list so that the next owner starts it.
+        List<Output> unregister = conditions.isRemembered() && !conditions.isShardStopping()
+                ? List.of(Output.REMOVE_FROM_REMEMBERED)
+                : NONE;
+        if (!isPassivated) {
+            return concat(unregister, deactivate());
+        }
+        // A wake-up may have been stashed during the write.
+        return concat(concat(List.of(Output.RETRY_WAKEUP_LATER), unregister), replaceInstance(NONE, conditions));
+    }
+
+    private List<Output> deactivate() {
+        phase = Phase.INACTIVE;
+        pendingPassivation = null;
+        return concat(closeInstance(), List.of(Output.RELEASE_CAPACITY));
+    }
+
+    private List<Output> closeInstance() {
+        isPassivated = false;
+        return List.of(Output.CLOSE_INSTANCE);
+    }
+
+    private static List<Output> concat(List<Output> first, List<Output> second) {
+        List<Output> outputs = new ArrayList<>(first.size() + second.size());
+        outputs.addAll(first);
+        outputs.addAll(second);
+        return outputs;
+    }
+}

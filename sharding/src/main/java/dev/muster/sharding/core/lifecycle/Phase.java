@@ -1,0 +1,20 @@
+package dev.muster.sharding.core.lifecycle;
+
+/** Where an entity is in its {@link Lifecycle}. */
+public enum Phase {
+    /** The entity has no instance, and its mailbox may close. */
+    INACTIVE,
+    /** The entity is being added to the list of remembered entities. */
+    REGISTERING,
+    /** An instance is being created and loaded. */
+    RECOVERING,
+    /** The only phase in which inputs are handled. */
+    ACTIVE,
+    WRITING,
+    /** The entity's stored data is being erased. */
+    ERASING,
+    /** The erased entity is being removed from the list of remembered entities. */
+    UNREGISTERING,
+    /** The entity is waiting for its restart backoff to end. */
+    BACKING_OFF
+}

@@ -1,0 +1,318 @@
+package dev.muster.sharding.core.lifecycle;
+
+import static dev.muster.sharding.core.lifecycle.Input.Control.ACTIVATE;
+import static dev.muster.sharding.core.lifecycle.Input.Control.EVICT;
+import static dev.muster.sharding.core.lifecycle.Input.Control.PASSIVATE;
+import static dev.muster.sharding.core.lifecycle.Input.OwnWork.CONTINUATION;
+import static dev.muster.sharding.core.lifecycle.Input.OwnWork.PIPE_RESULT;
+import static dev.muster.sharding.core.lifecycle.Input.OwnWork.WAKEUP;
+import static dev.muster.sharding.core.lifecycle.Input.Poll.POLL;
+import static dev.muster.sharding.core.lifecycle.Input.Poll.REFRESH;
+import static dev.muster.sharding.core.lifecycle.Input.Request.CALL;
+import static dev.muster.sharding.core.lifecycle.Input.Request.REPAIR;
+import static dev.muster.sharding.core.lifecycle.Input.Request.SETTLEMENT_QUERY;
+import static dev.muster.sharding.core.lifecycle.Lifecycle.StoreResult.FAILED;
+import static dev.muster.sharding.core.lifecycle.Lifecycle.StoreResult.REJECTED;
+import static dev.muster.sharding.core.lifecycle.Lifecycle.StoreResult.SUCCEEDED;
+import static dev.muster.sharding.core.lifecycle.Output.ABANDON_WRITE;
+import static dev.muster.sharding.core.lifecycle.Output.ADD_TO_REMEMBERED;
+import static dev.muster.sharding.core.lifecycle.Output.ANSWER_PROBES;
+import static dev.muster.sharding.core.lifecycle.Output.CLEAR_QUEUE;
+import static dev.muster.sharding.core.lifecycle.Output.CLOSE_INSTANCE;
+import static dev.muster.sharding.core.lifecycle.Output.COMPLETE_ERASURE;
+import static dev.muster.sharding.core.lifecycle.Output.COMPLETE_WRITE;
+import static dev.muster.sharding.core.lifecycle.Output.COUNT_AS_UNDELIVERED;
+import static dev.muster.sharding.core.lifecycle.Output.CREATE_INSTANCE;
+import static dev.muster.sharding.core.lifecycle.Output.DRAIN;
+import static dev.muster.sharding.core.lifecycle.Output.ERASE_FROM_REMEMBERED;
+import static dev.muster.sharding.core.lifecycle.Output.FAIL_REJECTED_WRITE;
+import static dev.muster.sharding.core.lifecycle.Output.FAIL_WRITE;
+import static dev.muster.sharding.core.lifecycle.Output.FINISH_INPUT;
+import static dev.muster.sharding.core.lifecycle.Output.FINISH_RECOVERY;
+import static dev.muster.sharding.core.lifecycle.Output.HANDLE;
+import static dev.muster.sharding.core.lifecycle.Output.OCCUPY_CAPACITY;
+import static dev.muster.sharding.core.lifecycle.Output.RECORD_FAILURE;
+import static dev.muster.sharding.core.lifecycle.Output.RECOVER;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_AS_STOPPED;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_DURING_BACKOFF;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_AS_START_FAILED;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_AS_STOPPED;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_DURING_BACKOFF;
+import static dev.muster.sharding.core.lifecycle.Output.RELEASE_CAPACITY;
+import static dev.muster.sharding.core.lifecycle.Output.REMOVE_FROM_REMEMBERED;
+import static dev.muster.sharding.core.lifecycle.Output.RETRY_PASSIVATION_LATER;
+import static dev.muster.sharding.core.lifecycle.Output.RETRY_WAKEUP_LATER;
+import static dev.muster.sharding.core.lifecycle.Output.RUN_DUE_WORK;
+import static dev.muster.sharding.core.lifecycle.Output.RUN_ON_ACTIVATE;
+import static dev.muster.sharding.core.lifecycle.Output.RUN_ON_PASSIVATE;
+import static dev.muster.sharding.core.lifecycle.Output.SCHEDULE_RESTART;
+import static dev.muster.sharding.core.lifecycle.Output.STASH;
+import static dev.muster.sharding.core.lifecycle.Output.STORE_DELIVERY_PROGRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class LifecycleTest {
+    private final Scenario entity = new Scenario();
+
+    @Test
+    void a_request_waits_for_the_recovery() {
+        assertThat(entity.receive(CALL)).containsExactly(STASH, OCCUPY_CAPACITY, CREATE_INSTANCE, RECOVER);
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .containsExactly(FINISH_RECOVERY, RUN_ON_ACTIVATE, HANDLE, FINISH_INPUT);
+    }
+
+    @Test
+    void a_request_waits_for_the_commit_of_the_previous_one() {
+        startWrite();
+
+        assertThat(entity.receive(CALL)).containsExactly(STASH);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(COMPLETE_WRITE, FINISH_INPUT, HANDLE, FINISH_INPUT);
+    }
+
+    @Test
+    void a_node_without_a_lease_does_not_take_the_journal_fence() {
+        entity.hasLease = false;
+
+        assertThat(entity.receive(CALL))
+                .contains(REFUSE_QUEUED_AS_START_FAILED)
+                .doesNotContain(RECOVER, RECORD_FAILURE);
+    }
+
+    @Test
+    void on_activate_does_not_run_if_the_lease_is_lost_during_the_recovery() {
+        entity.receive(CALL);
+        entity.hasLease = false;
+
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .contains(REFUSE_QUEUED_AS_START_FAILED)
+                .doesNotContain(RUN_ON_ACTIVATE);
+    }
+
+    @Test
+    void a_wakeup_is_repeated_if_the_node_has_no_lease() {
+        entity.activate();
+        entity.hasLease = false;
+
+        assertThat(entity.receive(WAKEUP)).containsExactly(RETRY_WAKEUP_LATER);
+    }
+
+    @Test
+    void a_wakeup_without_work_neither_activates_nor_remembers_the_entity() {
+        entity.isRemembered = true;
+
+        assertThat(entity.receive(WAKEUP)).doesNotContain(ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .containsExactly(FINISH_RECOVERY, ANSWER_PROBES, CLOSE_INSTANCE, RELEASE_CAPACITY);
+    }
+
+    @Test
+    void a_wakeup_with_work_registers_a_remembered_entity_before_it_runs() {
+        entity.isRemembered = true;
+        entity.hasDueWork = true;
+        entity.receive(WAKEUP);
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(FINISH_RECOVERY, CLOSE_INSTANCE, ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(CREATE_INSTANCE, RECOVER);
+        assertThat(entity.storeAnswers(SUCCEEDED)).endsWith(RUN_ON_ACTIVATE, RUN_DUE_WORK);
+    }
+
+    @Test
+    void a_poll_that_arrives_during_a_probe_activates_the_entity() {
+        entity.receive(SETTLEMENT_QUERY);
+        entity.receive(POLL);
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).contains(RUN_ON_ACTIVATE);
+    }
+
+    @Test
+    void the_continuations_of_an_earlier_instance_start_nothing() {
+        assertThat(entity.receive(CONTINUATION)).isEmpty();
+        assertThat(entity.receive(REFRESH)).isEmpty();
+        assertThat(entity.receive(PIPE_RESULT)).containsExactly(COUNT_AS_UNDELIVERED);
+    }
+
+    @Test
+    void only_a_routed_request_starts_an_entity_in_a_stopping_shard() {
+        entity.isShardStopping = true;
+
+        assertThat(entity.receive(WAKEUP)).isEmpty();
+        assertThat(entity.receive(ACTIVATE)).isEmpty();
+        assertThat(entity.receive(REPAIR)).isEmpty();
+        assertThat(entity.receive(CALL)).contains(RECOVER);
+    }
+
+    @Test
+    void a_rejected_write_restarts_the_entity_and_keeps_the_queue() {
+        startWrite();
+        entity.receive(CALL);
+
+        assertThat(entity.storeAnswers(REJECTED))
+                .startsWith(FAIL_REJECTED_WRITE)
+                .endsWith(CLOSE_INSTANCE, CREATE_INSTANCE, RECOVER);
+        assertThat(entity.storeAnswers(SUCCEEDED)).contains(HANDLE);
+    }
+
+    @Test
+    void a_write_with_an_unknown_outcome_stops_the_entity_and_refuses_the_queue() {
+        startWrite();
+        entity.receive(CALL);
+
+        assertThat(entity.storeAnswers(FAILED))
+                .containsSubsequence(FAIL_WRITE, CLOSE_INSTANCE, REFUSE_QUEUED_AS_STOPPED);
+        assertThat(entity.phase()).isEqualTo(Phase.INACTIVE);
+    }
+
+    @Test
+    void a_remembered_entity_restarts_by_itself_after_a_store_failure() {
+        entity.isRemembered = true;
+        startWrite();
+
+        assertThat(entity.storeAnswers(FAILED)).contains(SCHEDULE_RESTART);
+        assertThat(entity.receive(ACTIVATE)).containsExactly(OCCUPY_CAPACITY, ADD_TO_REMEMBERED);
+    }
+
+    @Test
+    void requests_are_refused_until_the_backoff_has_ended() {
+        entity.activate();
+        entity.canRestart = false;
+
+        assertThat(entity.handlerFails(false)).endsWith(SCHEDULE_RESTART, REFUSE_QUEUED_DURING_BACKOFF);
+        assertThat(entity.receive(CALL)).containsExactly(REFUSE_DURING_BACKOFF);
+        entity.canRestart = true;
+        assertThat(entity.receive(ACTIVATE)).endsWith(RECOVER);
+    }
+
+    @Test
+    void failing_stored_work_causes_no_backoff() {
+        entity.activate();
+        entity.canRestart = false;
+
+        assertThat(entity.handlerFails(true))
+                .containsExactly(RETRY_WAKEUP_LATER, CLOSE_INSTANCE, CREATE_INSTANCE, RECOVER);
+    }
+
+    @Test
+    void a_hand_off_does_not_wait_for_a_backoff() {
+        entity.canRestart = false;
+        entity.receive(CALL);
+        entity.isShardStopping = true;
+
+        entity.receive(PASSIVATE);
+
+        assertThat(entity.phase()).isEqualTo(Phase.INACTIVE);
+    }
+
+    @Test
+    void a_remembered_entity_leaves_the_list_before_its_erasure_is_acknowledged() {
+        entity.isRemembered = true;
+        startErasure();
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(ERASE_FROM_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).startsWith(COMPLETE_ERASURE).endsWith(CLEAR_QUEUE);
+    }
+
+    @Test
+    void a_new_instance_handles_the_requests_behind_an_erasure() {
+        startErasure();
+        entity.receive(CALL);
+
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .containsSubsequence(COMPLETE_ERASURE, CLOSE_INSTANCE, CREATE_INSTANCE)
+                .doesNotContain(HANDLE);
+        assertThat(entity.storeAnswers(SUCCEEDED)).contains(HANDLE);
+    }
+
+    @Test
+    void a_hand_off_outlives_an_erasure() {
+        startErasure();
+        entity.receive(CALL);
+        entity.receive(PASSIVATE);
+        entity.storeAnswers(SUCCEEDED);
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsSubsequence(HANDLE, RUN_ON_PASSIVATE, CLOSE_INSTANCE);
+    }
+
+    @Test
+    void a_passivation_waits_for_the_write_and_the_stashed_requests() {
+        startWrite();
+        entity.receive(CALL);
+        entity.receive(PASSIVATE);
+
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .containsSubsequence(COMPLETE_WRITE, HANDLE, RUN_ON_PASSIVATE, CLOSE_INSTANCE);
+    }
+
+    @Test
+    void a_passivation_waits_for_background_work_only_until_the_deadline() {
+        entity.activate();
+        entity.hasBackgroundWork = true;
+
+        assertThat(entity.receive(PASSIVATE)).containsExactly(DRAIN, RETRY_PASSIVATION_LATER);
+        entity.isPastStopDeadline = true;
+        assertThat(entity.receive(PASSIVATE)).endsWith(CLOSE_INSTANCE, RELEASE_CAPACITY);
+    }
+
+    @Test
+    void a_canceled_eviction_does_not_cancel_a_hand_off() {
+        entity.activate();
+        entity.hasBacklog = true;
+        entity.isEvictionCanceled = true;
+        entity.receive(PASSIVATE);
+        entity.hasBacklog = false;
+
+        assertThat(entity.receive(EVICT)).endsWith(CLOSE_INSTANCE, RELEASE_CAPACITY);
+    }
+
+    @Test
+    void on_passivate_runs_after_the_delivery_progress_is_stored() {
+        entity.activate();
+        entity.writesIn = STORE_DELIVERY_PROGRESS;
+
+        assertThat(entity.receive(EVICT)).doesNotContain(RUN_ON_PASSIVATE);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsSubsequence(RUN_ON_PASSIVATE, CLOSE_INSTANCE);
+    }
+
+    @Test
+    void a_passivated_instance_handles_nothing_after_its_last_write() {
+        entity.activate();
+        entity.writesIn = RUN_ON_PASSIVATE;
+        entity.receive(EVICT);
+        entity.receive(CALL);
+
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .containsSubsequence(COMPLETE_WRITE, CLOSE_INSTANCE, CREATE_INSTANCE)
+                .doesNotContain(HANDLE, RUN_ON_PASSIVATE);
+    }
+
+    @Test
+    void a_remembered_entity_stays_on_the_list_during_a_hand_off() {
+        entity.isRemembered = true;
+        entity.activate();
+        entity.isShardStopping = true;
+
+        assertThat(entity.receive(PASSIVATE)).contains(CLOSE_INSTANCE).doesNotContain(REMOVE_FROM_REMEMBERED);
+    }
+
+    @Test
+    void a_stopped_shard_abandons_the_write_and_refuses_every_request() {
+        startWrite();
+        entity.isShardStopped = true;
+
+        assertThat(entity.receive(CALL))
+                .containsExactly(
+                        ABANDON_WRITE, CLOSE_INSTANCE, RELEASE_CAPACITY, REFUSE_QUEUED_AS_STOPPED, REFUSE_AS_STOPPED);
+    }
+
+    private void startWrite() {
+        entity.activate();
+        entity.writesIn = HANDLE;
+        entity.receive(CALL);
+    }
+
+    private void startErasure() {
+        entity.activate();
+        entity.erases = true;
+        entity.receive(CALL);
+    }
+}
