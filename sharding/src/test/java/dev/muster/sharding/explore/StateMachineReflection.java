@@ -1,6 +1,7 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.cluster.routing.OwnershipEpoch;
 import dev.muster.sharding.cluster.routing.ShardRoute;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
@@ -110,6 +111,8 @@ final class StateMachineReflection {
         } else if (value instanceof Collection<?> collection) {
             digest.add(collection.size());
             collection.forEach(each -> value(each, digest));
+        } else if (value instanceof Backoff constant) {
+            digest.add(constant.hashCode());
         } else if (value instanceof OwnershipEpoch.Timeouts timeouts) {
             digest.add(timeouts.prepareNanos() + 31 * timeouts.stopNanos());
         } else {
