@@ -199,6 +199,7 @@ final class HttpCall {
         return route.token() == null ? Optional.empty() : route.token().findRejection(exchange.header("Authorization"));
     }
 
+    /** Released versions of ctl recognize an unknown route by the start of the 404 text, so it must not change. */
     private WebResponse noRouteResponse(Routes.Match match) {
         return match.allowedMethods().isEmpty()
                 ? WebResponse.problem(404, "nothing is served at " + Routes.decodePath(rawPath))
