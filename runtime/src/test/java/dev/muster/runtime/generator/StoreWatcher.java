@@ -134,7 +134,7 @@ final class StoreWatcher {
             entity.marks.add(last);
         }
         model.require(marks.equals(entity.marks), "A write must extend the stored state", entity.address, marks);
-        if (model.has(Feature.MESSAGE_OPERATOR)) {
+        if (model.has(Feature.MESSAGE_OPERATOR) || model.has(Feature.DEFERRED_REPLIES)) {
             stored.deliveryState().entries().stream()
                     .filter(DeliveryEntry.OutgoingMessage.class::isInstance)
                     .forEach(this::readDeliveryEntry);
