@@ -105,7 +105,7 @@
 
     <!-- Empty by default, so that the late-bound property also resolves in a build without coverage. -->
     <argLine/>
-    <!-- A failed test is rerun once and reported as flaky if it then passes. RerunPolicy exempts deterministic tests. -->
+    <!-- A failed test is rerun once and reported as flaky if it then passes. RerunPolicy limits this to tagged tests. -->
     <failsafe.rerunFailingTestsCount>1</failsafe.rerunFailingTestsCount>
     <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
     <skipTests>false</skipTests>

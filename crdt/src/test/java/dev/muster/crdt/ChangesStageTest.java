@@ -27,9 +27,11 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the stream of changes with a consumer that pulls one element at a time. */
+@Tag("real-time")
 class ChangesStageTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests two actor systems over real connections, with membership events injected by the test. */
+@Tag("real-time")
 class ReplicatorActorTest {
     private static final Config CONFIG = ConfigFactory.parseMap(Map.of(
                     "pekko.actor.provider",

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a copy of the launcher through symbolic links, with a {@code java} that prints the checkout it was given. */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("real-time")
 class LauncherLinkTest {
     private Path home;
     private Path checkout;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class MembershipHealthTest {
     private static final Config NODE = ConfigFactory.parseString("""
             pekko.actor.provider = cluster

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class MembershipTest {
     private static final Config ONE_NODE = ConfigFactory.parseString("""
             pekko.actor.provider = cluster

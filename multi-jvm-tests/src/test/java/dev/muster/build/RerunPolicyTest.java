@@ -3,8 +3,10 @@ package dev.muster.build;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import java.net.Socket;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -27,14 +29,33 @@ class RerunPolicyTest {
         }
     }
 
-    static class WithSocketFixture {
+    @Tag("real-time")
+    static class TaggedClass {
         @Test
         void fails() {
-            fail("no fixture: " + SocketFixture.class);
+            fail();
+        }
+
+        @TestFactory
+        DynamicTest fails_dynamically() {
+            return DynamicTest.dynamicTest("fails", () -> fail());
         }
     }
 
-    record SocketFixture(Socket socket) {}
+    static class TaggedMethod {
+        @Test
+        @Tag("real-time")
+        void fails() {
+            fail();
+        }
+    }
+
+    static class UntaggedBesideTagged extends TaggedMethod {
+        @Test
+        void fails_deterministically() {
+            fail();
+        }
+    }
 
     @Test
     void a_deterministic_test_is_not_rerun() {
@@ -44,10 +65,24 @@ class RerunPolicyTest {
     }
 
     @Test
-    void a_test_whose_fixture_has_a_socket_is_rerun() {
-        assertThat(countFailures(WithSocketFixture.class)).isOne();
+    void the_tests_of_a_tagged_class_are_rerun() {
+        assertThat(countFailures(TaggedClass.class)).isEqualTo(2);
 
-        assertThat(countFailures(WithSocketFixture.class)).isOne();
+        assertThat(countFailures(TaggedClass.class)).isEqualTo(2);
+    }
+
+    @Test
+    void a_tagged_method_is_rerun() {
+        assertThat(countFailures(TaggedMethod.class)).isOne();
+
+        assertThat(countFailures(TaggedMethod.class)).isOne();
+    }
+
+    @Test
+    void a_tagged_method_does_not_allow_a_rerun_of_its_neighbor() {
+        assertThat(countFailures(UntaggedBesideTagged.class)).isEqualTo(2);
+
+        assertThat(countFailures(UntaggedBesideTagged.class)).isZero();
     }
 
     private static long countFailures(Class<?> testClass) {

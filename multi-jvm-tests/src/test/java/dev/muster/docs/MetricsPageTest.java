@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks {@code docs/reference/metrics.md} against a running node. The node uses TLS and SQLite, serves a request and
  * hands off its shard, because some metrics exist only then.
  */
+@org.junit.jupiter.api.Tag("real-time")
 class MetricsPageTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final MarkdownPage PAGE = MarkdownPage.read(Path.of("docs/reference/metrics.md"));

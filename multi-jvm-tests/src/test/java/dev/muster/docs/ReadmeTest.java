@@ -6,10 +6,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compiles and runs the Java examples of {@code README.md}, each of which must be a complete source file. */
+@Tag("real-time")
 class ReadmeTest {
     private static final MarkdownPage README = MarkdownPage.read(Path.of("README.md"));
 

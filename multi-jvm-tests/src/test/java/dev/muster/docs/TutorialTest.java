@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * commands and compares their output with its {@code text} blocks. {@link ExampleProject} takes the place of Maven,
  * which {@code packaging/try-archetype} covers.
  */
+@Tag("real-time")
 class TutorialTest {
     private static final MarkdownPage TUTORIAL = MarkdownPage.read(Path.of("docs/tutorial.md"));
     private static final String ARCHETYPE = "packaging/archetype/src/main/resources/archetype-resources";

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class CassandraLostWritesTest extends LostWritesContract {
     private static final String PARTITION = " WHERE persistence_id = ? AND partition_nr = 0";
     private static CqlSession cql;

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * of earlier releases.
  */
 @Tag("slow")
+@Tag("real-time")
 class CassandraWrongClockTest {
     private static final long END_OF_LIFE = 1 << 20;
     private static final AtomicReference<Duration> SKEW = new AtomicReference<>(Duration.ZERO);

@@ -3,7 +3,9 @@ package dev.muster.persistence;
 import com.typesafe.config.Config;
 import dev.muster.persistence.postgresql.TestPostgresql;
 import dev.muster.postgresql.PostgresqlServer;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class PostgresqlLostWritesTest extends LostWritesContract {
     @Override
     Config store() {

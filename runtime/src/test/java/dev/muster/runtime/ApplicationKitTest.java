@@ -169,6 +169,7 @@ class ApplicationKitTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_keyed_await_in_a_handler_needs_no_retry_on_a_real_node(@TempDir Path data) {
         try (Node node =
                 Bank.node().entity(Teller.class, Teller::new).data(data).start()) {

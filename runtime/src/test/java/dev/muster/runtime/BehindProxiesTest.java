@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * these nodes tolerate for a long time, and never as proof that the node's process has exited.
  */
 @Tag("slow")
+@Tag("real-time")
 class BehindProxiesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final List<String> PATIENCE =

@@ -10,8 +10,10 @@ import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class BlockedNodeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

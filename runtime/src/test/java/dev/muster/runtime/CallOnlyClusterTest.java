@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class CallOnlyClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(TIMEOUT);

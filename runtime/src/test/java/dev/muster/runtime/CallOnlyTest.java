@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.sharding.NotOwner;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ class CallOnlyTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_node_that_only_calls_neither_hosts_nor_opens_a_store_even_when_it_is_alone() {
         try (Node caller =
                 Node.named("shop").data(data).calls(Tally.class, Tally::new).start()) {

@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts a release that adds a component to an entity's state on the SQLite journal of the previous release. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("real-time")
 class ChangedStateTest {
     private static final EntitySettings PATIENT =
             EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1)).withSnapshotEvery(10);

@@ -25,10 +25,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how real nodes store replicated data in the journal. */
+@Tag("real-time")
 class DurableKeysTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests event-sourced entities that call SQLite directly. */
+@Tag("real-time")
 class EntitiesWithoutActorsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -14,9 +14,11 @@ import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
+@Tag("real-time")
 class EntityMdcTest {
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Talker.class);
 

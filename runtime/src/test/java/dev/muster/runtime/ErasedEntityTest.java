@@ -25,10 +25,12 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what remains in the store after an entity is erased. */
+@Tag("real-time")
 class ErasedEntityTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SNAPSHOTS = "SELECT count(*) FROM snapshot WHERE persistence_id = 'Confidant|ann'";

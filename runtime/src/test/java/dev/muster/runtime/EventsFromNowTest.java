@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class EventsFromNowTest {
     @Test
     void a_stream_from_now_has_exactly_the_later_events_on_sqlite(@TempDir Path data) throws Exception {

@@ -214,12 +214,14 @@ class FanOutStorageTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_fan_out_continues_after_a_restart_on_sqlite(@TempDir Path directory) {
         assertContinuesAfterRestart(builder -> builder.data(directory));
     }
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_fan_out_continues_after_a_restart_on_postgresql() {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
         String url = PostgresqlServer.shared().createDatabase();

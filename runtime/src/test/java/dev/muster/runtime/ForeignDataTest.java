@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs entities whose persistence ids plain Pekko code has used before. */
 @Tag("slow")
+@Tag("real-time")
 class ForeignDataTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 /** Two nodes reach PostgreSQL through separate relays. The older one runs the coordinators. */
 @Tag("slow")
 @Timeout(300)
+@Tag("real-time")
 class HostWithoutStoreTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int SHARDS = 8;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests nodes whose journal file is a copy or has been moved. */
+@Tag("real-time")
 class NodeJournalTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

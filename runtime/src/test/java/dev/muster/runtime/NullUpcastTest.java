@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts a release whose upcast returns null, and then a corrected one, on the SQLite journal of the original release.
  */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("real-time")
 class NullUpcastTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs an application's own cluster singleton, which does not check the node lease, beside Muster's entities. */
 @Tag("slow")
+@Tag("real-time")
 class PekkoSingletonTest {
     private static final String GIVE_UP_AFTER = "muster.downing.local.give-up-after";
     private static final Duration PATIENCE = Duration.ofSeconds(90);

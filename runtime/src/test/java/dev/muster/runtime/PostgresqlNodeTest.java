@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
+@Tag("real-time")
 class PostgresqlNodeTest {
     private static final String ODD_PASSWORD = " \"s3cret ${HOME} #&=?%20\\é\" ";
     private static final String TOKEN = "the-token-of-this-test-node-0123456789";

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests records as the elements of replicated sets and registers. */
+@Tag("real-time")
 class RecordElementsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

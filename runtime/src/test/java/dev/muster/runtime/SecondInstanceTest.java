@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts two instances on one database as if in two containers: each has its own lock directory, and the port that the
  * first advertises is closed for the second.
  */
+@Tag("real-time")
 class SecondInstanceTest {
     private static final String LOCK_DIRECTORY = "muster.downing.lock-directory";
     private static final String JOIN_TIMEOUT = "muster.join-timeout";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks on real nodes that the work of a cluster spreads over all of them. */
 @Tag("slow")
+@Tag("real-time")
 class ShardBalancingTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Shards are activated to run their pending work even if they receive no requests. */
+@Tag("real-time")
 class ShardWakeupTest {
     private static final Set<String> WOKEN = ConcurrentHashMap.newKeySet();
 

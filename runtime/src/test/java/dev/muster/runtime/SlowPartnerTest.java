@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class SlowPartnerTest {
     private final AtomicInteger invitations = new AtomicInteger();
 

@@ -16,10 +16,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the delivery state (stored replies, messages and reminders) in SQLite across node restarts. */
+@Tag("real-time")
 class StoredDeliveryStateTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(PATIENCE);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests TLS between nodes with real certificates, which keytool issues from a test certificate authority. */
+@Tag("real-time")
 class TlsTest {
     private static final String PASSWORD = "not-a-secret";
 

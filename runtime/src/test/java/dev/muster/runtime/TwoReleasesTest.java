@@ -15,11 +15,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs nodes of two releases of an application that differ in one entity type. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("real-time")
 class TwoReleasesTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30));
     private static final Duration BRIEF = Duration.ofSeconds(1);

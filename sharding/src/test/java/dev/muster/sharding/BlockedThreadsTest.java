@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests ask timeouts while the application blocks an entity's handler and the threads of Pekko's dispatchers. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
+@Tag("real-time")
 class BlockedThreadsTest {
     /** The thread count of each of the two dispatchers that these tests block. */
     private static final int THREADS = 4;

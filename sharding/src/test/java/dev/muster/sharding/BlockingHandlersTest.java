@@ -89,6 +89,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void other_entities_store_and_reply_while_forty_handlers_block() {
         tellMany("slow", 40, this::queryDatabase);
         database.awaitArrivals(40);
@@ -100,6 +101,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void other_entities_reply_while_forty_handlers_wait_for_a_socket() throws IOException {
         AtomicInteger waiting = new AtomicInteger();
         List<ServerSocket> sockets = new ArrayList<>();
@@ -128,6 +130,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void other_entities_reply_while_a_parallel_stream_of_one_handler_blocks() {
         CompletableFuture<Void> reply = node.entity("parallel")
                 .ask(run(entity -> {
@@ -145,6 +148,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void other_entities_reply_while_a_parallel_stream_blocks_in_a_pool_that_has_grown(@TempDir Path snapshots) {
         try (ProgrammableNode fresh = ProgrammableNode.start(snapshots, TestNode.PATIENT);
                 Barrier stream = new Barrier()) {
@@ -169,6 +173,7 @@ class BlockingHandlersTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void other_entities_reply_while_handlers_loop_forever() {
         AtomicBoolean isOver = new AtomicBoolean();
         AtomicInteger spinning = new AtomicInteger();
@@ -190,6 +195,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_journal_works_while_replays_block() {
         IntStream.range(0, 20).forEach(i -> replayed(i).await(new Replayed.Add()));
         onApply = database::block;
@@ -202,6 +208,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_blocked_handler_is_logged_once_with_entity_request_and_stack() {
         long countedBefore = threads.blockedHandlerCount();
 
@@ -219,6 +226,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void await_in_a_handler_works_and_warns_once(@TempDir Path snapshots) {
         Function<Programmable, Effect<Void>> copy = entity ->
                 entity.note(entity.other("warm-up").await(new Notes()).get(0)).thenDone();
@@ -238,6 +246,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void more_handlers_may_await_than_may_block() {
         CompletableFuture<Void> allWaiting = new CompletableFuture<>();
         AtomicInteger waiting = new AtomicInteger();
@@ -259,6 +268,7 @@ class BlockingHandlersTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void awaiting_handlers_beyond_the_limit_do_not_saturate_the_node(@TempDir Path snapshots) {
         ActorTestKit kit = TestNode.start(snapshots, Map.of("muster.blocking.max-handlers", 8));
         EntityThreads limited = EntityThreads.of(kit.system());
@@ -279,6 +289,7 @@ class BlockingHandlersTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void as_many_handlers_can_block_as_the_default_dispatcher_has_threads(@TempDir Path snapshots) {
         ActorTestKit kit = TestNode.start(
                 snapshots,
@@ -300,6 +311,7 @@ class BlockingHandlersTest {
     }
 
     @Test
+    @Tag("real-time")
     void awaiting_oneself_fails_at_once_and_sends_nothing() {
         List<Function<Programmable, Object>> ways = List.of(
                 entity -> entity.self().await(new Note("sent")),

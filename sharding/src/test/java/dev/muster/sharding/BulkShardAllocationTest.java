@@ -14,10 +14,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that real nodes use the coordinator that allocates many shards at once. */
+@Tag("real-time")
 class BulkShardAllocationTest {
     private static final int SHARDS = 16;
     private static final Duration PATIENCE = Duration.ofMinutes(2);

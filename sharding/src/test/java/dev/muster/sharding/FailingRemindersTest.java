@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A reminder whose handler throws fires again later and does not delay other reminders. */
+@Tag("real-time")
 class FailingRemindersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final AtomicBoolean IS_MENDED = new AtomicBoolean();

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Shards move between nodes while requests are in flight and entities are constantly activated and passivated. */
+@Tag("real-time")
 class HandOffTest {
     private static final int ENTITIES = 40;
     private static final int SENDERS = 4;

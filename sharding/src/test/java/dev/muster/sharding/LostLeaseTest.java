@@ -20,6 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests entities on a node that has lost its lease. The tests cause the loss by suspending the actor that renews the
  * lease.
  */
+@Tag("real-time")
 class LostLeaseTest {
     private ActorTestKit kit;
     private Sharding sharding;

@@ -13,10 +13,12 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member whose release has no outbox support joins while outbox messages are in flight. */
+@Tag("real-time")
 class MemberWithoutOutboxTest {
     private ActorTestKit kit;
 

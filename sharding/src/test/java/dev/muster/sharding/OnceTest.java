@@ -15,6 +15,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_repeated_request_gets_the_stored_reply() {
         purse("a").await(new Purse.Deposit(100));
         assertThat(purse("a").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
@@ -68,6 +70,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_repeated_request_gets_the_stored_rejection() {
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("b").once("order-1").await(new Purse.Withdraw(30)))
@@ -81,6 +84,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void stored_replies_survive_passivation_with_and_without_a_snapshot() {
         assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
         Awaitility.await().atMost(LONG).until(() -> Purse.GONE.remove("c"));
@@ -96,6 +100,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_retry_after_a_timeout_does_not_run_the_request_twice() {
         purse("d").await(new Purse.Deposit(100));
         FencingJournal.GATE.set(new CompletableFuture<>());
@@ -111,6 +116,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_request_is_resent_until_its_write_succeeds() {
         purse("e").await(new Purse.Deposit(100));
         FencingJournal.REFUSING.set(true);
@@ -124,6 +130,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void nothing_is_stored_if_the_reply_cannot_be_computed() {
         purse("f").await(new Purse.Deposit(100));
 
@@ -134,6 +141,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_key_of_another_request_type_or_with_a_future_timestamp_is_rejected() {
         purse("g").once("order-1").await(new Purse.Deposit(1));
 
@@ -148,6 +156,7 @@ class OnceTest {
     }
 
     @Test
+    @Tag("real-time")
     void once_works_for_a_durable_entity_and_fails_for_one_that_stores_nothing() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "s");
         assertThat(shelf.once("k").await(new Shelf.Put(new Shelf.Book("one")))).isEqualTo(1);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A key from outside the cluster is bound to the content of its first request. */
 @Tag("slow")
+@Tag("real-time")
 class OutsideCallsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

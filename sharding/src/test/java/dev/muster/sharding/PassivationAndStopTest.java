@@ -23,11 +23,13 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Leave;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests on one real node when entities are passivated or stopped, and what is logged about those that do not stop. */
+@Tag("real-time")
 class PassivationAndStopTest {
     private static final Duration IDLE = Duration.ofMillis(500);
     private static final int ENTITIES = 3_000;

@@ -11,10 +11,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An idle entity is not passivated while it has a running timer. */
+@Tag("real-time")
 class PassivationWithTimersTest {
     private static final Duration IDLE = Duration.ofMinutes(3);
 

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_entity_serves_requests_while_its_work_blocks() {
         node.run("busy", this::loadFromDatabase);
         database.awaitArrivals(1);
@@ -51,6 +53,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void calls_beyond_the_number_of_threads_all_complete() {
         IntStream.range(0, 200).forEach(i -> node.entity("many" + i).tell(run(this::loadFromDatabase)));
         database.awaitArrivals(128);
@@ -61,6 +64,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_work_starts_after_the_commit_and_may_await_its_own_entity() {
         node.run("committed", entity -> {
             EntityRef<Programmable> self = entity.self();
@@ -86,6 +90,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void anything_that_the_work_throws_reaches_the_failure_function() {
         for (Throwable thrown : List.of(new SQLException("deadlock"), new AssertionError("deadlock"))) {
             String id = thrown.getClass().getSimpleName();
@@ -101,6 +106,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void work_that_returns_no_request_restarts_the_entity() {
         long failuresBefore = node.sharding().counters().failures();
 
@@ -125,6 +131,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_result_does_not_reach_an_entity_that_was_erased_meanwhile() {
         node.run("erased", this::loadFromDatabase);
         database.awaitArrivals(1);
@@ -139,6 +146,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_work_logs_with_the_id_of_its_entity() {
         try (CapturedLog log = new CapturedLog()) {
             node.run("logging", entity -> {
@@ -155,6 +163,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("real-time")
     void stopping_the_node_interrupts_the_work(@TempDir Path snapshots) {
         try (ProgrammableNode stopping = ProgrammableNode.start(snapshots, TestNode.PATIENT)) {
             stopping.run("busy", this::loadFromDatabase);

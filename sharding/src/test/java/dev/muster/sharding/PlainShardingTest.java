@@ -21,9 +21,11 @@ import org.apache.pekko.cluster.typed.Join;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a plain Pekko Cluster Sharding application that uses only Muster's failure detector and downing provider. */
+@Tag("real-time")
 class PlainShardingTest {
     private static final EntityTypeKey<Where> GREETER = EntityTypeKey.create(Where.class, "greeter");
     private static final String SETTINGS = """

@@ -29,9 +29,11 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs recoveries against scripted journal sessions, to control the order in which their results arrive. */
+@Tag("real-time")
 class RecoveryStepsTest {
     private static final EntitySettings FORGETFUL =
             TestNode.PATIENT.withSnapshotEvery(1000).withKeptEvents(0);

@@ -20,10 +20,12 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests from another node wait in an entity's backlog as local ones do. */
+@Tag("real-time")
 class RemoteBacklogTest {
     /** Much shorter than the timeouts that the tests give to their asks. */
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(Duration.ofMillis(200));

@@ -26,12 +26,14 @@ import org.apache.pekko.persistence.JournalProtocol.DeleteMessagesTo;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
+@Tag("real-time")
 class ShardingTest {
     private static ActorTestKit kit;
     private static Sharding sharding;

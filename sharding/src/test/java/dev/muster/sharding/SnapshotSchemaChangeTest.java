@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs releases with different state schemas for one entity type on the same store, both in sequence and side by side.
  */
 @SuppressWarnings("SameNameButDifferent") // The releases of one entity use the same names.
+@Tag("real-time")
 class SnapshotSchemaChangeTest {
     private static final EntitySettings EVERY_TEN = TestNode.PATIENT.withSnapshotEvery(10);
     private static final EntitySettings FORGETFUL = EVERY_TEN.withKeptEvents(0);

@@ -16,10 +16,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests on a real node that outbox messages take effect exactly once and that reminders fire. */
+@Tag("real-time")
 class StoredMessagesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

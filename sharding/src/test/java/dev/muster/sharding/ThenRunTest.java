@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ class ThenRunTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("real-time")
     void the_action_runs_once_with_the_committed_state(Route route) {
         deliver(
                 route,
@@ -68,6 +70,7 @@ class ThenRunTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("real-time")
     void the_action_does_not_run_when_the_write_is_rejected(Route route) {
         String id = "refused-" + route;
 
@@ -84,6 +87,7 @@ class ThenRunTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ASK", "ONCE"})
+    @Tag("real-time")
     void an_action_that_throws_does_not_affect_the_write_the_reply_or_other_actions(Route route) {
         String id = "throwing-" + route;
         long failures = node.sharding().counters().failures();
@@ -104,6 +108,7 @@ class ThenRunTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_duplicate_gets_the_stored_reply_and_runs_no_action() {
         Run request = run(
                 self -> self.note("new").thenRun(state -> seen.add("action")).thenDone());
@@ -115,6 +120,7 @@ class ThenRunTest {
     }
 
     @Test
+    @Tag("real-time")
     void the_action_runs_after_an_empty_write_and_after_an_erasure() {
         node.entity("empty").await(new Note("last"));
 

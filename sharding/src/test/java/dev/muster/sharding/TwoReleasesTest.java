@@ -22,11 +22,13 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node of an old release of an application and one of a new release serve the same entities. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
+@Tag("real-time")
 class TwoReleasesTest {
     private final List<ActorTestKit> kits = new ArrayList<>();
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * If the store accepts events from a previous owner, exactly-once guarantees cannot hold, so features that need them
  * are rejected.
  */
+@Tag("real-time")
 class UnfencedTypesTest {
     private static final String REASON = "stale-writes-found-at-recovery";
 

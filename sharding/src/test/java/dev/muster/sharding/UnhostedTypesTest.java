@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster of two releases, one of which has an additional entity type. */
+@Tag("real-time")
 class UnhostedTypesTest {
     private static final int SHARDS = 16;
     private static final EntityType<?> DOOR = new EntityType<>(Door.class, Door::new, TestNode.PATIENT);

@@ -16,10 +16,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests deferred replies, and the tells that a handler sends along with a write. */
+@Tag("real-time")
 class WaitingTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

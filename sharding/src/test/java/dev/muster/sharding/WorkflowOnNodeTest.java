@@ -18,12 +18,14 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests workflows on a real node that passivates entities constantly. */
+@Tag("real-time")
 class WorkflowOnNodeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Purchase.World WORLD = new Purchase.World();

@@ -13,10 +13,12 @@ import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A workflow stores only what an earlier version of Muster can continue, as long as that version may run. */
+@Tag("real-time")
 class WorkflowRolloutTest {
     private static final EntityType<Checkout> TYPE = EntityType.of(Checkout.class, Checkout::new);
     private static ActorTestKit kit;

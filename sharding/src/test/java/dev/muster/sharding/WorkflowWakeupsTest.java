@@ -21,10 +21,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a workflow stores in its shard's wake-up schedule when it starts and when it finishes. */
+@Tag("real-time")
 class WorkflowWakeupsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final Duration RETENTION = Duration.ofDays(1);

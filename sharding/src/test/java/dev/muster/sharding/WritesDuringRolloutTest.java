@@ -17,11 +17,13 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An entity tries to store an event that the previous release, whose members are still serving, cannot read. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
+@Tag("real-time")
 class WritesDuringRolloutTest {
     private ActorTestKit kit;
     private Sharding sharding;

@@ -33,11 +33,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("real-time")
 class CallTest extends FakeServerFixture {
     private static final String EARLIER_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
     private static final Counter.Add ADD = new Counter.Add(1);

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("real-time")
 class RealNodeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

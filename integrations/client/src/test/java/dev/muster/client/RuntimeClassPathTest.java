@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link OutsideProgram} with only the class path that Maven resolves for users of this artifact. */
+@Tag("real-time")
 class RuntimeClassPathTest extends FakeServerFixture {
     private static URLClassLoader isolated;
 

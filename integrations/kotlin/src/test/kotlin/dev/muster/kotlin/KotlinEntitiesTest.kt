@@ -96,6 +96,7 @@ class KotlinEntitiesTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     fun a_node_that_requires_a_property_missing_from_stored_data_does_not_start() {
         Node.named("profiles").data(folder).entity(First::class.java, ::First).start().close()
 

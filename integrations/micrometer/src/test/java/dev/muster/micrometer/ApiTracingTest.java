@@ -17,12 +17,14 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request to the HTTP API joins its caller's trace. The API has a hook, so each ask is sent from another thread. */
+@Tag("real-time")
 class ApiTracingTest {
     private static final Traces TRACES = new Traces(Sampler.parentBased(Sampler.alwaysOn()));
     private static final String CALLER_SPAN = "00f067aa0ba902b7";

@@ -24,6 +24,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 @Tag("slow")
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("real-time")
 class FailedStartRollbackTest {
     private final AtomicInteger rings = new AtomicInteger();
 

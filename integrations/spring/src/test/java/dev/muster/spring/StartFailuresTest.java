@@ -8,6 +8,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
@@ -20,6 +21,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Scope;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class StartFailuresTest {
     private final CapturedOutput output;
 

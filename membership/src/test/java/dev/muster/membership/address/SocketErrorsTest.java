@@ -19,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class SocketErrorsTest {
     private static final Duration QUICKLY = Duration.ofMillis(1);
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that Muster's time-critical work does not depend on threads that an application can block. */
+@Tag("real-time")
 class BusyApplicationTest {
     /**
      * The long stability period prevents downing for unreachability, so a removed member must have been proven dead.

@@ -15,9 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that listeners and callbacks cannot block the publishing thread, which also renews the lease. */
+@Tag("real-time")
 class DowningExtensionTest {
     private final PlainNodes nodes = new PlainNodes();
     private final DowningExtension downing = DowningExtension.get(nodes.start(""));

@@ -13,8 +13,10 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class LivenessConnectionTest {
     private final ActorSystem system =
             ActorSystem.create("lifeline", ConfigFactory.parseString("pekko.loglevel = ERROR"));

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a plain Pekko application that configures {@link MusterDowning} as its downing provider. */
+@Tag("real-time")
 class MusterDowningTest {
     private static final String DOWNING =
             PlainNodes.ADOPTED + "pekko.cluster.downing-provider-class = \"" + MusterDowning.class.getName() + "\"\n";

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * streams would then wait forever.
  */
 @Tag("slow")
+@Tag("real-time")
 class ShutdownConnectionCloserTest {
     private static final int SYSTEMS = 24;
     private static final int PEERS = 6;

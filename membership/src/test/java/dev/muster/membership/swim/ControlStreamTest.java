@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that user traffic and blocked user threads do not delay failure detection. */
+@Tag("real-time")
 class ControlStreamTest {
     private static final String SETTINGS = PlainNodes.ADOPTED + """
             pekko.actor.serializers.held-up = "dev.muster.membership.lease.HeldUp$Serializer"

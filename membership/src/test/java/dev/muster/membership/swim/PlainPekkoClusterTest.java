@@ -15,9 +15,11 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a plain Pekko application that only configures the SWIM failure detector. */
+@Tag("real-time")
 class PlainPekkoClusterTest {
     /**
      * Tolerates a minute of missing Pekko heartbeats, so that any unreachable member must have been detected by SWIM.

@@ -12,10 +12,12 @@ import dev.muster.membership.swim.SwimOutput.Link;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.event.EventStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("real-time")
 class SwimFailureDetectorTest {
     private static final NodeId NODE = new NodeId("127.0.0.1", 7_001, 1);
     private static final ContactPoint ADDRESS = NODE.contactPoint();

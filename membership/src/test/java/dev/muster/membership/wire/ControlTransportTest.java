@@ -14,8 +14,10 @@ import java.util.Random;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class ControlTransportTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final NodeId PEER = new NodeId("127.0.0.1", 7_001, 1);

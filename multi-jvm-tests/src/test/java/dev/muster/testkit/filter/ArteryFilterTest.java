@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests which messages the filter passes and drops between actor systems in this JVM. */
 @Timeout(240)
 @Tag("slow")
+@Tag("real-time")
 class ArteryFilterTest {
     private static final long PATIENCE_SECONDS = 60;
     /** How long to check that no message arrives; many times the normal delivery time. */

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("real-time")
 class CpuLimitTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long WORK_NANOS = Duration.ofMillis(300).toNanos();

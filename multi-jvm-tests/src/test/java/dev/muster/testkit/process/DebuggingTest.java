@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
+@Tag("real-time")
 class DebuggingTest {
     private static final Pattern INVITATION = Pattern.compile("n2 waits for a debugger at 127\\.0\\.0\\.1:(\\d+)");
     private static final String HANDSHAKE = "JDWP-Handshake";

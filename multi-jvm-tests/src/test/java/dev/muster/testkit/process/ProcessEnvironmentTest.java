@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class ProcessEnvironmentTest {
     /**
      * Runs the JVM in its own network namespace. {@code unshare} executes the JVM without forking, so the pid stays the

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
+@Tag("real-time")
 class WallClockTest {
     private static final Duration TOLERANCE = Duration.ofSeconds(30);
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("real-time")
 class WarmupRunTest {
     private static final String FROM_ARCHIVE = "shared objects file (top)";
 

@@ -10,10 +10,12 @@ import dev.muster.sharding.Request;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs with only the class path that this artifact provides, which has no store driver. */
+@Tag("real-time")
 class NoDriverTest {
     @TempDir
     private Path folder;

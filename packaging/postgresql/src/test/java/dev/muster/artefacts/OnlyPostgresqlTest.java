@@ -7,9 +7,11 @@ import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs with only the class path that this artifact provides. */
+@Tag("real-time")
 class OnlyPostgresqlTest {
     @Test
     void a_restarted_node_finds_the_stored_data() {

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs with only the class path that this artifact provides. */
+@Tag("real-time")
 class OnlySqliteTest {
     @Test
     void a_restarted_node_finds_the_stored_data(@TempDir Path data) {

@@ -5,6 +5,7 @@ import dev.muster.persistence.EventLogContract;
 import org.junit.jupiter.api.Tag;
 
 @Tag("slow")
+@Tag("real-time")
 class CassandraEventLogTest extends EventLogContract {
     @Override
     protected Config journal() {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests connections to Cassandra that fail in the middle of a write or stay down for a while. */
 @Tag("slow")
+@Tag("real-time")
 class CassandraFaultTest {
     private static final String KEYSPACE = "faults";
     private static final Config IMPATIENT =

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
  * Tests what readers of an entity type see when writers crash or clocks are skewed, and how many requests they send.
  */
 @Tag("slow")
+@Tag("real-time")
 class CassandraReadersTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final AtomicInteger REQUESTS = new AtomicInteger();

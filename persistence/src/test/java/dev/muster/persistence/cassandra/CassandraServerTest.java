@@ -15,9 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.cassandra.service.CassandraDaemon;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class CassandraServerTest {
     @Test
     void a_server_does_not_start_on_a_port_that_is_in_use(@TempDir Path folder) throws IOException {

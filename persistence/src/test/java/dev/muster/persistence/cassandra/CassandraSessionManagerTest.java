@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /** The node has two contact points, both proxies for one server. Only the first accepts connections at the start. */
 @Tag("slow")
+@Tag("real-time")
 class CassandraSessionManagerTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String KEYSPACE = "kept";

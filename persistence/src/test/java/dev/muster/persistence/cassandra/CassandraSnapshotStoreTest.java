@@ -2,7 +2,9 @@ package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.SnapshotStoreContract;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class CassandraSnapshotStoreTest extends SnapshotStoreContract {
     @Override
     protected Config snapshotStore() {

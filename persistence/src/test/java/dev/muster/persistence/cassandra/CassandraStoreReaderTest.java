@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class CassandraStoreReaderTest extends StoreReaderContract {
     private final String unfencedType = "Unfenced" + System.currentTimeMillis();
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class CassandraWitnessTest extends WitnessContract {
     @Override
     protected Config plugins() {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class ContendedWriteTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class EventIndexTablesTest {
     private final String type = "Type" + UUID.randomUUID();
     private ActorSystem system;

@@ -3,8 +3,10 @@ package dev.muster.persistence.cassandra;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.JournalContract;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the journal contract with fencing at recovery only, instead of on every write. */
+@Tag("real-time")
 class FenceAtRecoveryJournalTest extends JournalContract {
     @Override
     protected Config journal() {

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
+@Tag("real-time")
 class SchemaCommandTest {
     private static final Duration SOON = Duration.ofMinutes(1);
 

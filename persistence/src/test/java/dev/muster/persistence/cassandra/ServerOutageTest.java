@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a ring of three Cassandra servers with three replicas while servers are frozen or killed. */
 @Tag("slow")
+@Tag("real-time")
 class ServerOutageTest {
     private static final String KEYSPACE = "outages";
     private static final Duration PATIENCE = Duration.ofMinutes(2);

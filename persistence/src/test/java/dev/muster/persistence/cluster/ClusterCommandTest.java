@@ -21,9 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class ClusterCommandTest {
     private static final NodeId STAYS = new NodeId("127.0.0.1", 1, 11);
     private static final NodeId LOST = new NodeId("127.0.0.1", 2, 12);

@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class StoreCtlTest {
     private static final Map<String, String> POSTGRESQL_NODE = Map.of("MUSTER_STORE", "postgresql");
 

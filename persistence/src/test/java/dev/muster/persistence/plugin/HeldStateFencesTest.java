@@ -7,8 +7,10 @@ import dev.muster.persistence.store.States;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class HeldStateFencesTest {
     private final HeldStateFences fences = new HeldStateFences();
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Connects with restricted users, unsuitable settings and misbehaving data sources. */
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlConnectionTest {
     private PostgresqlServer server;
     private String url;

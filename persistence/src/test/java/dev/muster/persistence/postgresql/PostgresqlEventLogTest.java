@@ -2,7 +2,9 @@ package dev.muster.persistence.postgresql;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.EventLogContract;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class PostgresqlEventLogTest extends EventLogContract {
     @Override
     protected Config journal() {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs many entities, large data and other applications' transactions against one store. */
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlLoadTest {
     private String url;
     private StoreClient node;

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Makes common mistakes with the URL and the credentials. */
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlLoginTest {
     @ParameterizedTest
     @ValueSource(strings = {"postgres", "postgresql"})

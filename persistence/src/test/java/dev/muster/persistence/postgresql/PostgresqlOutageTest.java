@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kills, freezes, replaces and restores the server under a running store. */
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlOutageTest {
     private static final String WAITING_FOR_STANDBY = " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
 

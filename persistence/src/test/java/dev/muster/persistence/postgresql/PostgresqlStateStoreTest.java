@@ -2,7 +2,9 @@ package dev.muster.persistence.postgresql;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.StateStoreContract;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class PostgresqlStateStoreTest extends StateStoreContract {
     @Override
     protected Config stateStore() {

@@ -4,7 +4,9 @@ import com.typesafe.config.Config;
 import dev.muster.persistence.StoreReaderContract;
 import dev.muster.persistence.store.Store;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class PostgresqlStoreReaderTest extends StoreReaderContract {
     @Override
     protected Config config() {

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Breaks the connection of a write, before or after the server has received it. */
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlUnknownOutcomeTest {
     private final String id = "Unknown|" + UUID.randomUUID();
     private FaultyProxy proxy;

@@ -4,7 +4,9 @@ import com.typesafe.config.Config;
 import dev.muster.membership.Witness;
 import dev.muster.persistence.WitnessContract;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class PostgresqlWitnessTest extends WitnessContract {
     @Override
     protected Config plugins() {

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag("real-time")
 class SqliteCrashTest {
     private static final int ACKNOWLEDGED = 500;
 

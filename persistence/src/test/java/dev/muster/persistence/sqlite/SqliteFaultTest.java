@@ -25,10 +25,12 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a node's errors and health while its journal file is not writable, and its recovery afterward. */
+@Tag("real-time")
 class SqliteFaultTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -5,8 +5,10 @@ import dev.muster.persistence.StoreReaderContract;
 import dev.muster.persistence.store.Store;
 import java.nio.file.Path;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class SqliteStoreReaderTest extends StoreReaderContract {
     @TempDir
     static Path folder;

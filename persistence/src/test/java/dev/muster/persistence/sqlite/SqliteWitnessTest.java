@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class SqliteWitnessTest extends WitnessContract {
     private static final Duration SOON = Duration.ofMinutes(1);
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.sqlite.SQLiteErrorCode;
 
 /** Tests that need a single batch queue their tasks before they start the writer. */
+@Tag("real-time")
 class SqliteWriterTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class AdminReportsTest {
     /** A node that the cluster has removed keeps serving its console until its process exits. */
     @Test

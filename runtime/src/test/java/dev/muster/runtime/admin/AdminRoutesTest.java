@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the authorization and input validation of the admin routes. The content of their responses is tested through
  * the command-line tool, in its own module.
  */
+@Tag("real-time")
 class AdminRoutesTest {
     private static final String TOKEN = "0123456789abcdef";
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.helpers.NOPLoggerFactory;
 
+@Tag("real-time")
 class MemberQueryClientTest {
     private ActorTestKit kit;
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls that reach an entity, and the limits on them. */
 @Tag("slow")
+@Tag("real-time")
 class ApiCallsTest {
     private static ShopApi shop;
     private static ApiHandler api;

@@ -13,11 +13,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the requests that a node forwards in a legacy version. OutsideTransfersIT tests them during a rollout. */
+@Tag("real-time")
 class LegacyRequestsTest {
     public static final class Till extends Entity<Till> {
         @Wire(version = 2)

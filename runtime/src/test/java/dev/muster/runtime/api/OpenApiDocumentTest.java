@@ -20,10 +20,12 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The samples' {@code OpenApiToolsTest} checks the schemas with independent validators. */
+@Tag("real-time")
 class OpenApiDocumentTest {
     private static Node node;
     private static JsonNode document;

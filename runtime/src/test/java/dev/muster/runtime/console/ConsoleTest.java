@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP routes of the console on real nodes. Rendering in a browser is tested with the demo. */
+@Tag("real-time")
 class ConsoleTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String TOKEN = "0123456789abcdef";

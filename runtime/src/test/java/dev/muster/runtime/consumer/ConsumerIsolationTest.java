@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
 /** Tests consumers that are paused, reset, moved and upgraded while their functions block or fail. */
+@Tag("real-time")
 class ConsumerIsolationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

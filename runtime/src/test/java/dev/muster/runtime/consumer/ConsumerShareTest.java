@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
@@ -34,6 +35,7 @@ import org.sqlite.SQLiteDataSource;
  * Runs one share in virtual time. The share reads two events from a real node, and the test completes each call of the
  * consumer function.
  */
+@Tag("real-time")
 class ConsumerShareTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

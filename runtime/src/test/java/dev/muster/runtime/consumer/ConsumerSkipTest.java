@@ -65,6 +65,7 @@ class ConsumerSkipTest {
     }
 
     @Test
+    @Tag("real-time")
     void every_kind_of_consumer_skips_only_the_named_event_of_a_batch() {
         try (Node node = shop().start()) {
             CONSUMERS.forEach(name -> join(node.consumer(name).pause()));
@@ -91,6 +92,7 @@ class ConsumerSkipTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_skip_of_a_paused_consumer_takes_effect_after_a_restart_and_a_resume() {
         try (Node node = shop().start()) {
             add(node, 1, -2, 4);
@@ -115,6 +117,7 @@ class ConsumerSkipTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_reset_offers_a_skipped_event_again_and_keeps_the_record() {
         try (Node node = shop().start()) {
             EventConsumer mails = node.consumer("mails");
@@ -134,6 +137,7 @@ class ConsumerSkipTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void a_skip_is_refused_while_a_rollback_must_stay_possible() {
         try (Node node = shop().settings(Map.of("muster.keep-rollback", true)).start()) {
             EventConsumer mails = node.consumer("mails");
@@ -191,6 +195,7 @@ class ConsumerSkipTest {
 
     @Test
     @Tag("slow")
+    @Tag("real-time")
     void every_kind_of_consumer_can_skip_a_gap() {
         try (Node node = shop().start()) {
             CONSUMERS.forEach(name -> join(node.consumer(name).pause()));
@@ -219,6 +224,7 @@ class ConsumerSkipTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_member_of_an_earlier_version_prevents_skips() {
         Member earlier = new Member(
                 new UniqueAddress(new Address("pekko", "shop", "127.0.0.1", 7355), 1L),
@@ -234,6 +240,7 @@ class ConsumerSkipTest {
     }
 
     @Test
+    @Tag("real-time")
     void a_share_keeps_only_its_latest_records() {
         OffsetState state = new OffsetState("", 1, false, List.of());
 

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class SqlConsumerOnMariaDbTest {
     private static MariaDbServer server;
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
+@Tag("real-time")
 class SqlConsumerOnPostgresTest {
     private static PostgresqlServer server;
 

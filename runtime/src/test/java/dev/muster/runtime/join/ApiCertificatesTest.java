@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class ApiCertificatesTest {
     private static final String SERVER_ONLY = "-ext san=ip:127.0.0.1 -ext eku=serverAuth";
 

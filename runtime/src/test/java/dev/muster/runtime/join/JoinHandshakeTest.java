@@ -16,9 +16,11 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node shakes hands with itself, while the test decides when its store answers. */
+@Tag("real-time")
 class JoinHandshakeTest {
     private static final Hello.Response HELLO = new Hello.Response(
             "demo",

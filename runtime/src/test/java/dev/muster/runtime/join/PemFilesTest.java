@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests PEM files written by the real OpenSSL 3. Every node certificate is signed by an intermediate authority. */
+@Tag("real-time")
 class PemFilesTest {
     private static final String PASSWORD = "not-a-secret";
     private static final String P256 = "ec -pkeyopt ec_paramgen_curve:P-256";

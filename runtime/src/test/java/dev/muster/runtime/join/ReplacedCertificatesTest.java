@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates the certificate authority and the certificates of three nodes while they serve requests. */
+@Tag("real-time")
 class ReplacedCertificatesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int ENTITIES = 30;

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Live updates while real nodes start, leave and stop, and from the stores that they leave behind. */
 @Tag("slow")
+@Tag("real-time")
 class LiveUpdatesAcrossRestartsTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
 

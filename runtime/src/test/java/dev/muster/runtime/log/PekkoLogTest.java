@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 @Tag("slow")
+@Tag("real-time")
 class PekkoLogTest {
     private final ActorSystem system = ActorSystem.create(
             "log",

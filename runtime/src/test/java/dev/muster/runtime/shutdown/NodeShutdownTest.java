@@ -9,8 +9,10 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class NodeShutdownTest {
     /** Much shorter than the 30-minute timeout of the shutdown phase that hangs. */
     private static final Duration SOON = Duration.ofMinutes(2);

@@ -4,7 +4,9 @@ import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 
+@Tag("real-time")
 class StoredDataOnPostgresqlTest extends StoredDataTest {
     private String url;
 

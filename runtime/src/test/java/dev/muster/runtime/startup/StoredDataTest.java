@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts releases on one store that could contain what they cannot read. */
 @Tag("slow")
 @SuppressWarnings({"try", "SameNameButDifferent"}) // each release has its own records of the same name
+@Tag("real-time")
 class StoredDataTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30));
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A release stores a reply with an enum constant that the other release does not have. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("real-time")
 class StoredRepliesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts successive releases on one store while messages, reminders and workflows are pending. */
 @SuppressWarnings("try") // some nodes are only started and stopped
+@Tag("real-time")
 class StoredRequestsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

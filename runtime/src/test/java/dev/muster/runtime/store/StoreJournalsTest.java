@@ -24,12 +24,14 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.journal.EventAdapter;
 import org.apache.pekko.persistence.journal.EventSeq;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the journal sessions that a node's setup selects on SQLite. */
+@Tag("real-time")
 class StoreJournalsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

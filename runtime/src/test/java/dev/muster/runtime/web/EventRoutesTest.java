@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class EventRoutesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Streams of real nodes. */
 @Tag("slow")
+@Tag("real-time")
 class LiveStreamsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

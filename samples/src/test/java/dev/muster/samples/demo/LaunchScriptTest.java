@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the {@code muster} script in a shell. */
+@Tag("real-time")
 class LaunchScriptTest {
     private static final Path SCRIPT = Path.of("..", "muster").toAbsolutePath().normalize();
 

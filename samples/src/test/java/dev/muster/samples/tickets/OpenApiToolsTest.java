@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the generator and the validators of {@code samples/typescript-client} against real nodes. It needs npm. */
 @Tag("slow")
+@Tag("real-time")
 class OpenApiToolsTest {
     private static final List<String> FILES = List.of(
             ".npmrc",

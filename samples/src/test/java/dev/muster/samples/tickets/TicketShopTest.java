@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the whole shop on one node. */
+@Tag("real-time")
 class TicketShopTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

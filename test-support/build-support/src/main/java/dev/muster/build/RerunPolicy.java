@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.TestTag;
 import org.junit.platform.engine.UniqueId;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -15,21 +16,36 @@ import org.junit.platform.launcher.TestIdentifier;
  * Prevents Maven from rerunning a deterministic test, where a second attempt could only hide a bug.
  *
  * <p>Surefire has one rerun setting for all tests of a module. It reruns failed tests by discovering them again in the
- * same JVM. This class records each deterministic test class that has a failure and excludes it from later discoveries,
- * so the first result stands. {@link TimingDependence} decides which classes are deterministic.
+ * same JVM. This class records the class of each deterministic test that fails and excludes it from later discoveries,
+ * so the first result stands. A test is deterministic unless it is tagged {@code real-time} or its class is named
+ * {@code *IT}.
  */
 public final class RerunPolicy implements TestExecutionListener, PostDiscoveryFilter {
+    private static final TestTag REAL_TIME = TestTag.create("real-time");
+
     /** Static because JUnit creates one instance as the listener and another as the filter. */
     private static final Set<String> FAILED_DETERMINISTIC_CLASSES = ConcurrentHashMap.newKeySet();
+
+    /** Includes the tests inside tagged containers, because a dynamic test does not inherit tags. */
+    private final Set<UniqueId> realTimeTests = ConcurrentHashMap.newKeySet();
 
     /** Called by JUnit's service loader. */
     public RerunPolicy() {}
 
     @Override
+    public void executionStarted(TestIdentifier test) {
+        if (test.getTags().contains(REAL_TIME)
+                || test.getParentIdObject().filter(realTimeTests::contains).isPresent()) {
+            realTimeTests.add(test.getUniqueIdObject());
+        }
+    }
+
+    @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-        if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+        boolean isRealTime = realTimeTests.remove(test.getUniqueIdObject());
+        if (result.getStatus() == TestExecutionResult.Status.FAILED && !isRealTime) {
             testClassName(test.getUniqueIdObject())
-                    .filter(name -> !TimingDependence.isTimingDependent(name))
+                    .filter(name -> !name.endsWith("IT"))
                     .ifPresent(FAILED_DETERMINISTIC_CLASSES::add);
         }
     }

@@ -7,8 +7,10 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class MeterTest {
     @Test
     void a_meter_counts_duplicate_reordered_and_corrupt_messages() throws InterruptedException {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("real-time")
 class PostgresqlServerTest {
     private static final String CREATE = "CREATE TABLE t AS SELECT 'stored' AS v";
     private static final String READ = "SELECT v FROM t";

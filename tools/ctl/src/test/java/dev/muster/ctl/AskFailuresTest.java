@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the retries and exit codes of {@code ask} against a server that gives scripted responses. */
+@Tag("real-time")
 class AskFailuresTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final HttpHandler DISCONNECT = exchange -> exchange.close();

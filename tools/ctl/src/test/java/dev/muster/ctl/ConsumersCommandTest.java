@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code ctl consumers} against a node in this process. The consumer "mails" fails on the item "poison". */
 @Tag("slow")
+@Tag("real-time")
 class ConsumersCommandTest {
     private static final Set<String> MAILED = ConcurrentHashMap.newKeySet();
 

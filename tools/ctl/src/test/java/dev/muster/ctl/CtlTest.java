@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the command against a fake server whose response each test sets. */
+@Tag("real-time")
 class CtlTest {
     private static final String HARMFUL = "a\u001b[31m\n\r\t\u009b\u202e\u2028\udb40\udc41ä";
     private static final String TOKEN = "Bearer 0123456789abcdef0123456789abcdef";

@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs {@code ctl messages} against two nodes in this process. Each test uses its own entity ids. */
 @Tag("slow")
+@Tag("real-time")
 class MessagesCommandTest {
     private static final String POISON = "secret-poison";
     private static final String UNREADABLE = "secret-unreadable";

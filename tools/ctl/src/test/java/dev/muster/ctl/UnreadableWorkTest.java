@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Finds and repairs stored work that a stricter constructor rejects. */
 @Tag("slow")
+@Tag("real-time")
 class UnreadableWorkTest {
     private static final AtomicBoolean IS_STRICT = new AtomicBoolean();
 

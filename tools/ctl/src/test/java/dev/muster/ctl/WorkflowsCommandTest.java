@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code ctl workflows} against a node in this process. */
 @Tag("slow")
+@Tag("real-time")
 class WorkflowsCommandTest {
     private static volatile boolean isPlanRejected;
     private static Node node;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.io.TempDir
 
 @Tag("slow")
+@Tag("real-time")
 class LibraryTest {
     data class Hours(val opens: Int, val closes: Int)
 

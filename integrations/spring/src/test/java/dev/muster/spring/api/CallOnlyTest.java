@@ -20,6 +20,7 @@ import org.springframework.context.annotation.Bean;
 
 @Tag("slow")
 @Timeout(180)
+@Tag("real-time")
 class CallOnlyTest {
     @EnableAutoConfiguration
     static class Gateway {

@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("real-time")
 class SecuredApiTest {
     private static final String ENTITIES = "/shop/api/entities/";
     private static final String LOGIN = "Basic " + Base64.getEncoder().encodeToString("user:pw".getBytes(UTF_8));

@@ -3,6 +3,7 @@ package dev.muster.spring.problem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -10,6 +11,7 @@ import org.springframework.boot.test.context.runner.ReactiveWebApplicationContex
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.util.ClassUtils;
 
+@Tag("real-time")
 class ProblemAutoConfigurationTest {
     private static final AutoConfigurations PROBLEMS = AutoConfigurations.of(ProblemAutoConfiguration.class);
 

@@ -42,6 +42,7 @@ import org.springframework.web.server.ResponseStatusException;
 
 /** Runs the same application, with a real node, on each web stack. */
 @Tag("slow")
+@Tag("real-time")
 class ProblemResponsesTest {
     @Nested
     class WithSpringMvc extends Contract {

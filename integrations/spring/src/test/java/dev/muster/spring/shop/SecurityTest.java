@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the shop behind the filter chains of {@link ShopSecurity}. */
 @Tag("slow")
+@Tag("real-time")
 class SecurityTest {
     private static final String TOKEN = "a-token-for-the-tests-of-the-shop";
     private static final String CHANGE = "/muster/log?level=error&logger=shop";

@@ -27,6 +27,7 @@ import org.springframework.boot.availability.LivenessState;
 
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
+@Tag("real-time")
 class SharedPortTest {
     private static final String TOKEN = "a-token-for-the-tests-of-the-shop";
 

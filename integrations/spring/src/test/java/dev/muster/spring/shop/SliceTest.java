@@ -16,6 +16,7 @@ import dev.muster.spring.Entities;
 import dev.muster.spring.test.MusterTest;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ApplicationContext;
@@ -32,6 +33,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
             "muster.store=postgresql",
             "spring.muster.topics.enabled=true"
         })
+@Tag("real-time")
 class SliceTest {
     @MockitoBean
     private Prices prices;

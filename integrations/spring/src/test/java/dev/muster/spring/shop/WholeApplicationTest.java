@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
 import dev.muster.spring.test.AutoConfigureTestNode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -11,6 +12,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 @SpringBootTest(properties = {"spring.main.lazy-initialization=true", "muster.initial-nodes=3"})
 @AutoConfigureTestNode
+@Tag("real-time")
 class WholeApplicationTest {
     @Test
     void an_isolated_node_starts_eagerly_despite_lazy_initialization(

@@ -42,6 +42,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("real-time")
 class ServerSentEventsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String LOGIN =

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.postgresql.Driver;
 
+@Tag("real-time")
 class AbortableSocketFactoryTest {
     @Test
     @Tag("slow")

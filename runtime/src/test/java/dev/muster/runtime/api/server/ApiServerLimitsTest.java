@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The server's limits, timeouts, start and shutdown. Each test starts a node with settings of its own. */
 @Tag("slow")
+@Tag("real-time")
 class ApiServerLimitsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String GET = post("Counter/a/Get", "");

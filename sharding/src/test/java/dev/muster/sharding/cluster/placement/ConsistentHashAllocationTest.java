@@ -36,6 +36,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
+@Tag("real-time")
 final class ConsistentHashAllocationTest {
     private static final int SHARDS = 64;
     private static final Config NODE = ConfigFactory.parseString("""

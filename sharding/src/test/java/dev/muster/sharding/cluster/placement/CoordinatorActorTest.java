@@ -31,6 +31,7 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import scala.Option;
 
@@ -38,6 +39,7 @@ import scala.Option;
  * The test acts as the coordinator's store and its regions. Each test starts with shard 0 allocated and the write that
  * allocates shards 1, 2 and 3 pending.
  */
+@Tag("real-time")
 class CoordinatorActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

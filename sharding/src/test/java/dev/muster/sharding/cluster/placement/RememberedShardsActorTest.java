@@ -14,9 +14,11 @@ import org.apache.pekko.cluster.sharding.internal.RememberEntitiesCoordinatorSto
 import org.apache.pekko.cluster.sharding.internal.RememberEntitiesCoordinatorStore.UpdateDone;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The test acts as the coordinator and as the stored list, which contains shard 0. */
+@Tag("real-time")
 class RememberedShardsActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -50,6 +50,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests outbound and inbound streams between two actor systems over Artery on TCP. */
 @Timeout(180)
 @Tag("slow")
+@Tag("real-time")
 class StreamsTest {
     private static final Duration LONG = Duration.ofMinutes(10);
 

@@ -30,11 +30,13 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An ask never reports that nothing happened if its request may have run. */
+@Tag("real-time")
 class AskOutcomeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorSystem system;

@@ -8,10 +8,12 @@ import dev.muster.sharding.Overloaded;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 
+@Tag("real-time")
 class BlockingCallsTest {
     private static final InheritableThreadLocal<String> TENANT = new InheritableThreadLocal<>();
 

@@ -10,11 +10,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Tests the transport dispatcher at its smallest size, where no second worker can make up for a missed wake-up. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("real-time")
 class CoalescingExecutorConfiguratorTest {
     private final ActorSystem system = ActorSystem.create(
             "small", ConfigFactory.parseString(StreamTransport.DISPATCHER + ".fork-join-executor.parallelism-max = 2"));

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Measures each nftables fault from processes at both ends of a link. */
 @Tag("slow")
+@Tag("real-time")
 class NftablesMeasuredTest {
     private static final Direction THERE = new Direction("n1", "n2");
     private static final Direction BACK = THERE.reversed();

@@ -23,11 +23,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Checks the proxy's limits on buffered bytes, connections and file descriptors. */
 @Timeout(120)
+@Tag("real-time")
 class ProxyBoundsTest {
     private static final Pattern HELD = Pattern.compile("n1>n2 holds (\\d+)");
     /** Exceeds the combined capacity of the kernel's and the proxy's buffers. */

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
  * Measures each proxy fault through real sockets. The upper time bounds are generous because the machine may be busy.
  */
 @Timeout(180)
+@Tag("real-time")
 class ProxyNetworkTest {
     private TwoNodes nodes;
 
