@@ -18,6 +18,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,6 +64,9 @@ public final class Crdts implements Values, AutoCloseable {
 
     private static final long REPLY_GRACE_MILLIS = 1000;
 
+    private static final int MAX_TIMEOUT_THREADS = 1024;
+    private static final int MAX_LOG_THREADS = 4;
+
     /** The dispatcher of Pekko's own actors. Application code can block the other dispatchers. */
     private static final String INTERNAL_DISPATCHER = "pekko.actor.internal-dispatcher";
 
@@ -73,6 +78,11 @@ public final class Crdts implements Values, AutoCloseable {
 
     private final CrdtStore store;
     private final @Nullable DurableLogClient log;
+    private final NodeThreads threads;
+
+    /** Separate from the threads that complete replies, so that it works when callbacks have blocked all of those. */
+    private final Executor timeoutExecutor;
+
     private final PresenceTopics topics;
     private final HandleContext handleContext;
     private final Values values;
@@ -91,11 +101,16 @@ public final class Crdts implements Values, AutoCloseable {
                     "A node must have both a durable log and durable-key roles, or neither; its roles were "
                             + cluster.getSelfRoles());
         }
-        this.log = durableLog == null ? null : new DurableLogClient(durableLog, ReplicatorActor.CALLBACK_EXECUTOR);
+        this.threads = NodeThreads.of(system);
+        this.timeoutExecutor = threads.newElasticPool(threads.named("muster-crdt-timeouts"), MAX_TIMEOUT_THREADS);
+        this.log = durableLog == null
+                ? null
+                : new DurableLogClient(
+                        durableLog, threads.newElasticPool(threads.named("muster-crdt-log"), MAX_LOG_THREADS));
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
         this.store = new CrdtStore(self.uid(), clock, System::currentTimeMillis);
-        this.handleContext = new HandleContext(blocking, new HandleReplication());
+        this.handleContext = new HandleContext(blocking, threads, new HandleReplication());
         this.values = new StoreBackedValues.TopLevel(store, handleContext);
         this.topics = new PresenceTopics(self, store, handleContext, settings.hideAfter(), System::nanoTime);
         this.stats = new ReplicationStats();
@@ -367,18 +382,17 @@ public final class Crdts implements Values, AutoCloseable {
      * Sends a command to the replicator and returns its promise. The actor enforces the timeout; the fallback timer
      * here covers an actor that has stopped.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // Both futures only exist to complete or clean up after the promise.
+    @SuppressWarnings("FutureReturnValueIgnored") // The dependent future only cleans up after the promise.
     private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
         CompletableFuture<T> promise = new CompletableFuture<>();
         actor.tell(command.apply(promise));
-        CompletableFuture<Void> timedOut = new CompletableFuture<Void>()
-                .completeOnTimeout(null, timeout.toMillis() + REPLY_GRACE_MILLIS, TimeUnit.MILLISECONDS);
-        timedOut.thenRunAsync(
+        Future<?> timedOut = threads.schedule(
+                timeout.plusMillis(REPLY_GRACE_MILLIS),
+                timeoutExecutor,
                 () -> promise.completeExceptionally(
-                        new TimeoutException("Timed out waiting for a reply from the CRDT replicator")),
-                ReplicatorActor.CALLBACK_EXECUTOR);
+                        new TimeoutException("Timed out waiting for a reply from the CRDT replicator")));
         promise.whenComplete((result, failure) -> timedOut.cancel(false));
         return promise;
     }

@@ -11,6 +11,7 @@ import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.crdt.keyspace.SettledReplicas;
 import dev.muster.crdt.replication.Handles;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,7 @@ class ChangesStageTest {
      */
     private static final class Node implements HandleContext.Replication {
         final CrdtStore store;
-        final HandleContext handleContext = new HandleContext(Runnable::run, this);
+        final HandleContext handleContext = new HandleContext(Runnable::run, NodeThreads.standalone("test"), this);
         volatile boolean isClosed;
 
         Node(long uid) {

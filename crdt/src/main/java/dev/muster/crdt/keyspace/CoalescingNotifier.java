@@ -1,11 +1,8 @@
 package dev.muster.crdt.keyspace;
 
 import dev.muster.membership.log.OneLineLogger;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 
@@ -31,23 +28,14 @@ public final class CoalescingNotifier implements Runnable {
 
     /** Creates a notifier with no minimum interval between calls. */
     public CoalescingNotifier(Executor executor, Runnable callback) {
-        this(executor, Duration.ZERO, callback);
+        this(executor, Runnable::run, callback);
     }
 
-    /** Creates a notifier that waits for the interval between the end of one call and the start of the next. */
-    public CoalescingNotifier(Executor executor, Duration interval, Runnable callback) {
+    /** Creates a notifier that starts the next call only after {@code afterInterval} has run a task. */
+    public CoalescingNotifier(Executor executor, Executor afterInterval, Runnable callback) {
         this.executor = executor;
-        this.afterInterval = delayedExecutor(interval);
+        this.afterInterval = afterInterval;
         this.callback = callback;
-    }
-
-    private static Executor delayedExecutor(Duration interval) {
-        return interval.isZero()
-                ? Runnable::run
-                : CompletableFuture.delayedExecutor(
-                        CrdtStore.requireValidDuration("interval", interval).toNanos(),
-                        TimeUnit.NANOSECONDS,
-                        Runnable::run);
     }
 
     /**

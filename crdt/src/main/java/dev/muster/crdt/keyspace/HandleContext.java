@@ -4,6 +4,7 @@ import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The services that all handles of a node share: subscriptions, element decoding, and access to the replicator.
  *
  * @param executor runs user listeners, which may block
+ * @param threads times the intervals between the calls of a listener
  * @param replication performs the operations that involve other nodes
  */
-public record HandleContext(Executor executor, Replication replication) {
+public record HandleContext(Executor executor, NodeThreads threads, Replication replication) {
     /** The replication operations that handles need. */
     public interface Replication {
         /** Completes once this node has all writes to the shard that the required number of members have observed. */
@@ -48,13 +50,20 @@ public record HandleContext(Executor executor, Replication replication) {
     /** Subscribes a listener to the slot's value, with a minimum interval between calls. */
     public <V> Subscription subscribe(
             KeySlot slot, Duration interval, Supplier<V> valueSupplier, Consumer<? super V> listener) {
-        CoalescingNotifier notifier =
-                new CoalescingNotifier(executor, interval, new DistinctValueDelivery<>(valueSupplier, listener));
+        CoalescingNotifier notifier = newNotifier(interval, new DistinctValueDelivery<>(valueSupplier, listener));
         slot.addListener(notifier);
         return () -> {
             slot.removeListener(notifier);
             notifier.close();
         };
+    }
+
+    /** Creates a notifier that waits for the interval between the end of one call and the start of the next. */
+    public CoalescingNotifier newNotifier(Duration interval, Runnable callback) {
+        return interval.isZero()
+                ? new CoalescingNotifier(executor, callback)
+                : new CoalescingNotifier(
+                        executor, threads.delayed(CrdtStore.requireValidDuration("interval", interval)), callback);
     }
 
     /** Decodes an element. This is the only place where a failure of the user's decoder is wrapped and reported. */

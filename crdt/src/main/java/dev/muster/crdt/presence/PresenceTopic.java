@@ -89,8 +89,7 @@ final class PresenceTopic implements Presence {
                 ? 0
                 : CrdtStore.requireValidDuration("grace", grace).toNanos();
         PresenceListener presenceListener = new PresenceListener(this, graceNanos, listener);
-        CoalescingNotifier notifier =
-                new CoalescingNotifier(topics.handleContext().executor(), interval, presenceListener);
+        CoalescingNotifier notifier = topics.handleContext().newNotifier(interval, presenceListener);
         listeners.add(notifier);
         slot.addListener(notifier);
         return () -> {

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -21,10 +22,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class PendingPromises {
     private final Map<Long, Promise> promises = new HashMap<>();
     private final Map<Long, Take> takes = new HashMap<>();
+    private final Executor callbackExecutor;
     private long lastRequestId;
 
     /** A caller's future, with the factory for its exception if the request fails. */
     private record Promise(CompletableFuture<Void> future, Function<WaitOutcome, RuntimeException> failureFactory) {}
+
+    PendingPromises(Executor callbackExecutor) {
+        this.callbackExecutor = callbackExecutor;
+    }
 
     long registerLevelRequest(Level level, CompletableFuture<Void> future) {
         promises.put(
@@ -49,12 +55,12 @@ final class PendingPromises {
 
     void onTakeFinished(TakeResult result, ActorRef<Command> actor) {
         Take take = Objects.requireNonNull(takes.remove(result.requestId()));
-        ReplicatorActor.CALLBACK_EXECUTOR.execute(() -> completeTake(take, result, actor));
+        callbackExecutor.execute(() -> completeTake(take, result, actor));
     }
 
     void onRequestFinished(WaitOutcome outcome) {
         Promise promise = Objects.requireNonNull(promises.remove(outcome.requestId()));
-        ReplicatorActor.CALLBACK_EXECUTOR.execute(() -> completePromise(promise, outcome));
+        callbackExecutor.execute(() -> completePromise(promise, outcome));
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,8 +21,6 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -55,15 +54,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * The executor on which callers' futures are completed. It is separate from Pekko's dispatchers, because user
-     * callbacks may block and applications may exhaust those dispatchers.
-     */
-    public static final Executor CALLBACK_EXECUTOR = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "muster-crdt-answers");
-        thread.setDaemon(true);
-        return thread;
-    });
+    /** How many callbacks of callers may block at once before further replies have to wait. */
+    private static final int MAX_CALLBACK_THREADS = 1024;
 
     private final NodeId self;
     private final CrdtStore store;
@@ -75,7 +67,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private final Map<NodeId, ActorRef<Command>> remoteReplicators = new HashMap<>();
     private final Map<Long, NodeId> membersByUid = new HashMap<>();
 
-    private final PendingPromises promises = new PendingPromises();
+    private final PendingPromises promises;
     private final Dependencies dependencies;
 
     private KnownMembers knownMembers = KnownMembers.EMPTY;
@@ -172,6 +164,10 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         this.store = store;
         this.dependencies = dependencies;
         this.stats = stats;
+        // Not one of Pekko's dispatchers, because callbacks may block and applications may exhaust those dispatchers.
+        NodeThreads threads = NodeThreads.of(context.getSystem());
+        this.promises =
+                new PendingPromises(threads.newElasticPool(threads.named("muster-crdt-answers"), MAX_CALLBACK_THREADS));
         this.replicator = new Replicator(self, store, settings, new SplittableRandom(self.uid()));
     }
 

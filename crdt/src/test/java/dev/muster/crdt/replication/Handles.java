@@ -5,6 +5,7 @@ import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,7 +23,7 @@ public final class Handles implements HandleContext.Replication {
     }
 
     public static HandleContext handleContext(Executor executor) {
-        return new HandleContext(executor, new Handles());
+        return new HandleContext(executor, NodeThreads.standalone("test"), new Handles());
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.muster.membership.lease.DowningSettings;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimFailureDetector;
 import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.wire.ControlTransport;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -55,7 +56,11 @@ public final class FormationLauncher {
         ClusterRecordClient recordClient = witness == null || maxLeaseDuration == null
                 ? null
                 : new ClusterRecordClient(
-                        witness, self, DowningExtension.get(system).fileLocks(), blockingExecutor);
+                        witness,
+                        self,
+                        DowningExtension.get(system).fileLocks(),
+                        blockingExecutor,
+                        NodeThreads.of(system));
         SelfAliasDiscovery aliasDiscovery = new SelfAliasDiscovery(
                 ContactSourceReader.createDiscovery(settings.source()),
                 self.contactPoint(),

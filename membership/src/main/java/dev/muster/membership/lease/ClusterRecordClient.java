@@ -8,14 +8,15 @@ import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.ClusterIds;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.threads.NodeThreads;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -23,15 +24,18 @@ import java.util.function.Function;
  * recorded members. Thread safe.
  */
 public final class ClusterRecordClient {
-    private static final long TIMEOUT_SECONDS = 3;
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+    private final NodeThreads threads;
     private final Witness witness;
     private final NodeId self;
     private final NodeFileLocks fileLocks;
     private final Executor probeExecutor;
 
     /** Creates a client that runs its blocking port probes on {@code probeExecutor}. */
-    public ClusterRecordClient(Witness witness, NodeId self, NodeFileLocks fileLocks, Executor probeExecutor) {
+    public ClusterRecordClient(
+            Witness witness, NodeId self, NodeFileLocks fileLocks, Executor probeExecutor, NodeThreads threads) {
+        this.threads = threads;
         this.fileLocks = fileLocks;
         this.witness = witness;
         this.self = self;
@@ -53,7 +57,8 @@ public final class ClusterRecordClient {
 
     private <T> CompletionStage<T> callWithTimeout(Function<Witness, CompletionStage<T>> request) {
         try {
-            return request.apply(witness).toCompletableFuture().copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return threads.orTimeout(
+                    request.apply(witness).toCompletableFuture().copy(), TIMEOUT);
         } catch (RuntimeException thrown) {
             return CompletableFuture.failedFuture(thrown);
         }

@@ -8,13 +8,13 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
@@ -32,6 +32,8 @@ public final class DowningExtension implements Extension {
     private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
 
     /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
+    private final NodeThreads threads;
+
     private final Executor callbackExecutor;
 
     private final NodeFileLocks fileLocks;
@@ -50,6 +52,7 @@ public final class DowningExtension implements Extension {
     private volatile @Nullable ActorRef actor;
 
     DowningExtension(ExtendedActorSystem system) {
+        this.threads = NodeThreads.of(system);
         this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
         Config config = system.settings().config();
         this.fileLocks = NodeFileLocks.of(config);
@@ -114,8 +117,7 @@ public final class DowningExtension implements Extension {
         return remainingNanos <= 0
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.runAsync(
-                        () -> {},
-                        CompletableFuture.delayedExecutor(remainingNanos, TimeUnit.NANOSECONDS, callbackExecutor));
+                        () -> {}, threads.delayed(Duration.ofNanos(remainingNanos), callbackExecutor));
     }
 
     /**

@@ -4,6 +4,7 @@ import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Statement;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.UnknownOutcomeException;
@@ -36,7 +37,7 @@ final class CassandraSession implements Extension {
         this.settings = CassandraSettings.from(system.settings().config());
         this.executor = system.dispatcher();
         this.quorum = new QuorumMonitor(settings);
-        this.sessions = new CassandraSessionManager(settings, executor, quorum);
+        this.sessions = new CassandraSessionManager(settings, executor, NodeThreads.of(system), quorum);
         StoreHealth.of(system).watch(this::fault);
         system.registerOnTermination(sessions::close);
     }

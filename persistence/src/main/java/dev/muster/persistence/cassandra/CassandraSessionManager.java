@@ -4,12 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -29,6 +29,7 @@ final class CassandraSessionManager {
     /** How long an outage must last before a new session is tried, and the delay between such attempts. */
     private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(10);
 
+    private final NodeThreads threads;
     private final CassandraSettings settings;
     private final Executor executor;
     private final QuorumMonitor quorum;
@@ -46,7 +47,8 @@ final class CassandraSessionManager {
 
     private volatile long lastReconnectNanos = System.nanoTime();
 
-    CassandraSessionManager(CassandraSettings settings, Executor executor, QuorumMonitor quorum) {
+    CassandraSessionManager(CassandraSettings settings, Executor executor, NodeThreads threads, QuorumMonitor quorum) {
+        this.threads = threads;
         this.settings = settings;
         this.executor = executor;
         this.quorum = quorum;
@@ -63,7 +65,7 @@ final class CassandraSessionManager {
             scheduleHealthCheck();
         }
         if (session == null || session.isCompletedExceptionally()) {
-            session = DriverSessions.open(settings)
+            session = DriverSessions.open(threads, settings)
                     .whenComplete((open, failure) -> recordOpenResult(failure))
                     .thenApply(this::warnAboutReplication);
             current = session;
@@ -117,8 +119,7 @@ final class CassandraSessionManager {
     }
 
     private void scheduleHealthCheck() {
-        CompletableFuture<?> unused = new CompletableFuture<Boolean>()
-                .completeOnTimeout(true, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+        CompletableFuture<?> unused = threads.completeOnTimeout(new CompletableFuture<>(), true, CHECK_INTERVAL)
                 .thenCompose(due -> isClosed() ? completedFuture(true) : runPeriodicHealthCheck())
                 .whenComplete((checked, failure) -> {
                     if (!isClosed()) {
@@ -158,7 +159,7 @@ final class CassandraSessionManager {
                 CassandraSettings.Schema.REQUIRED,
                 settings.staleWritesFoundAtRecovery(),
                 settings.driver());
-        return DriverSessions.open(existing).thenCompose(newSession -> {
+        return DriverSessions.open(threads, existing).thenCompose(newSession -> {
             if (!newSession
                     .storeIdentity()
                     .identity()

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.Witness;
+import dev.muster.membership.threads.NodeThreads;
 import org.apache.pekko.actor.ActorSystem;
 
 /** Startup checks and cluster record access for the Cassandra store. A node calls these methods while it starts. */
@@ -21,10 +22,12 @@ public final class CassandraStore {
      * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
     public static String check(Config config) {
-        return DriverSessions.await(DriverSessions.open(CassandraSettings.from(config))
-                .thenCompose(open -> open.session()
-                        .closeAsync()
-                        .thenApply(closed -> open.storeIdentity().identity().toString())));
+        try (NodeThreads threads = NodeThreads.standalone("muster-cassandra-check")) {
+            return DriverSessions.await(DriverSessions.open(threads, CassandraSettings.from(config))
+                    .thenCompose(open -> open.session()
+                            .closeAsync()
+                            .thenApply(closed -> open.storeIdentity().identity().toString())));
+        }
     }
 
     /**

@@ -6,6 +6,7 @@ import com.datastax.oss.driver.api.core.auth.AuthenticationException;
 import com.datastax.oss.driver.api.core.metadata.Node;
 import com.datastax.oss.driver.internal.core.config.typesafe.DefaultDriverConfigLoader;
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -39,12 +40,12 @@ public final class DriverSessions {
     }
 
     /** Opens a session and verifies that the tables exist, creating them if the settings allow it. */
-    static CompletableFuture<OpenSession> open(CassandraSettings settings) {
+    static CompletableFuture<OpenSession> open(NodeThreads threads, CassandraSettings settings) {
         return open(settings.driver())
                 .thenCompose(session -> closeOnFailure(
                         session,
                         CassandraSchema.verifyOrCreate(session, settings)
-                                .thenApply(store -> new OpenSession(session, settings.keyspace(), store))));
+                                .thenApply(store -> new OpenSession(session, settings.keyspace(), store, threads))));
     }
 
     private static <T> CompletableFuture<T> closeOnFailure(CqlSession session, CompletableFuture<T> next) {

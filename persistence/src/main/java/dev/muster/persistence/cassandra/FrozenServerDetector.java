@@ -8,6 +8,7 @@ import com.datastax.oss.driver.internal.core.channel.DriverChannel;
 import com.datastax.oss.driver.internal.core.pool.ChannelPool;
 import com.datastax.oss.driver.internal.core.session.DefaultSession;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -65,9 +65,11 @@ final class FrozenServerDetector {
     }
 
     private final DefaultSession session;
+    private final NodeThreads threads;
     private final AtomicBoolean isChecking = new AtomicBoolean();
 
-    FrozenServerDetector(CqlSession session) {
+    FrozenServerDetector(CqlSession session, NodeThreads threads) {
+        this.threads = threads;
         // The driver's public API has no way to close the connections to one server.
         this.session = (DefaultSession) session;
     }
@@ -80,8 +82,7 @@ final class FrozenServerDetector {
     }
 
     private void checkServersWhilePending(CompletableFuture<?> request) {
-        CompletableFuture<?> unused = request.copy()
-                .orTimeout(SLOW_REQUEST_THRESHOLD.toMillis(), TimeUnit.MILLISECONDS)
+        CompletableFuture<?> unused = threads.orTimeout(request.copy(), SLOW_REQUEST_THRESHOLD)
                 .whenComplete((result, failure) -> {
                     if (failure instanceof TimeoutException && !session.isClosed()) {
                         checkServers();
@@ -98,11 +99,8 @@ final class FrozenServerDetector {
                 .thenCompose(start -> pingBusyAndSomeIdleServers())
                 .thenApply(FrozenServerDetector::tryDisconnectFrozenServers)
                 .exceptionally(sessionClosed -> false)
-                .thenCompose(hasDisconnected -> new CompletableFuture<Boolean>()
-                        .completeOnTimeout(
-                                true,
-                                (hasDisconnected ? DISCONNECT_BACKOFF : CHECK_BACKOFF).toMillis(),
-                                TimeUnit.MILLISECONDS))
+                .thenCompose(hasDisconnected -> threads.completeOnTimeout(
+                        new CompletableFuture<>(), true, hasDisconnected ? DISCONNECT_BACKOFF : CHECK_BACKOFF))
                 .thenRun(() -> isChecking.set(false));
     }
 

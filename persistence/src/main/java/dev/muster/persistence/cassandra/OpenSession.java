@@ -6,6 +6,7 @@ import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.cql.Statement;
 import com.datastax.oss.driver.api.core.metadata.NodeState;
+import dev.muster.membership.threads.NodeThreads;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,11 +22,11 @@ final class OpenSession {
     private final FrozenServerDetector detector;
     private final Map<String, CompletableFuture<PreparedStatement>> prepared = new ConcurrentHashMap<>();
 
-    OpenSession(CqlSession session, String keyspace, StoreIdentity storeIdentity) {
+    OpenSession(CqlSession session, String keyspace, StoreIdentity storeIdentity, NodeThreads threads) {
         this.session = session;
         this.keyspace = keyspace;
         this.storeIdentity = storeIdentity;
-        this.detector = new FrozenServerDetector(session);
+        this.detector = new FrozenServerDetector(session, threads);
     }
 
     CqlSession session() {

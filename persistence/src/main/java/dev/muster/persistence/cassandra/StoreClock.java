@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.plugin.PluginFutures;
@@ -151,7 +152,8 @@ final class StoreClock implements AsyncClock, Extension {
     private static final class Id extends AbstractExtensionId<StoreClock> {
         @Override
         public StoreClock createExtension(ExtendedActorSystem system) {
-            return new StoreClock(CassandraSession.of(system), AsyncClock.SYSTEM, JournalMetrics.of(system));
+            return new StoreClock(
+                    CassandraSession.of(system), AsyncClock.system(NodeThreads.of(system)), JournalMetrics.of(system));
         }
     }
 }

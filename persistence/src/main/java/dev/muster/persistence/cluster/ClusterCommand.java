@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
@@ -108,7 +109,8 @@ public final class ClusterCommand {
         Duration leaseDuration = maxLeaseDuration(store.postgresqlConfig());
         // Reports an unusable database at once, where the witness would retry until its timeout.
         StartupCheck.run(settings);
-        try (Database database = Database.open(settings, () -> {})) {
+        try (NodeThreads threads = NodeThreads.standalone("muster-postgresql");
+                Database database = Database.open(settings, threads, () -> {})) {
             return execute(
                     command,
                     new LostMemberRemover(new PostgresqlWitness(database, command.clusterName()), leaseDuration));

@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.Witness;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.postgresql.connection.Database;
@@ -26,7 +27,7 @@ public final class PostgresqlStore implements Store {
     private PostgresqlStore(ExtendedActorSystem system) {
         PostgresqlSettings settings =
                 PostgresqlSettings.from(system.settings().config(), PostgresqlSetup.dataSourceOf(system));
-        Database database = Database.open(settings, JournalMetrics.of(system)::countUnclear);
+        Database database = Database.open(settings, NodeThreads.of(system), JournalMetrics.of(system)::countUnclear);
 
         this.context = new StoreContext(
                 database, new LogMaintainer(database), SerializationExtension.get(system), system.dispatcher());

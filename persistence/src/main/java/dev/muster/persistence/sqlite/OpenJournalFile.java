@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import java.nio.file.Path;
@@ -21,6 +22,10 @@ public final class OpenJournalFile implements AutoCloseable {
     private final SqliteSettings settings;
     private final PinnedFile file;
     private final SqliteFaultTracker faultTracker = new SqliteFaultTracker();
+
+    /** The file owns its threads, because the nodes of one process share it and tools open it without a node. */
+    private final NodeThreads threads = NodeThreads.standalone("muster-sqlite");
+
     private final SqliteWriter writer;
     private final SqliteReaderPool readers;
     /** The number of users that have opened this store and not yet closed it. Guarded by {@link #OPEN_STORES}. */
@@ -29,8 +34,8 @@ public final class OpenJournalFile implements AutoCloseable {
     private OpenJournalFile(SqliteSettings settings) {
         this.settings = settings;
         this.file = new PinnedFile(settings);
-        this.writer = new SqliteWriter(settings, file, faultTracker);
-        this.readers = new SqliteReaderPool(settings, file, faultTracker);
+        this.writer = new SqliteWriter(settings, file, faultTracker, threads);
+        this.readers = new SqliteReaderPool(settings, file, faultTracker, threads);
     }
 
     /**
@@ -101,6 +106,7 @@ public final class OpenJournalFile implements AutoCloseable {
                 OPEN_STORES.remove(settings.file());
                 writer.close();
                 readers.close();
+                threads.close();
                 file.close();
             }
         }

@@ -1,18 +1,18 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.sqlite.EventLogQueries.EventFilter;
-import dev.muster.persistence.sqlite.EventLogQueries.LogPage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.dispatch.Dispatchers;
@@ -28,6 +28,7 @@ import org.apache.pekko.stream.javadsl.Source;
 public final class SqliteEventLog implements EventLog {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+    private final Executor afterPollInterval;
     private final Serialization serialization;
     private final OpenJournalFile store;
     private final WalSync walSync;
@@ -48,6 +49,7 @@ public final class SqliteEventLog implements EventLog {
         this.serialization = SerializationExtension.get(system);
         this.store = OpenJournalFile.open(system);
         this.walSync = walSync;
+        this.afterPollInterval = NodeThreads.of(system).delayed(POLL_INTERVAL);
         system.registerOnTermination(store::close);
     }
 
@@ -73,12 +75,7 @@ public final class SqliteEventLog implements EventLog {
                 .thenCompose(walSync::whenSynced)
                 .thenCompose(page -> page.readTo() > afterOrdinal
                         ? CompletableFuture.completedFuture(page)
-                        : afterPollInterval(page))
+                        : CompletableFuture.supplyAsync(() -> page, afterPollInterval))
                 .thenApply(page -> Optional.of(Pair.create(page.readTo(), page.events())));
-    }
-
-    private static CompletionStage<LogPage> afterPollInterval(LogPage page) {
-        return CompletableFuture.supplyAsync(
-                () -> page, CompletableFuture.delayedExecutor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
     }
 }

@@ -1,16 +1,15 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -21,7 +20,7 @@ import org.slf4j.Logger;
 final class SqliteReaderPool implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(SqliteReaderPool.class);
     private static final int MAX_QUEUED_READS = 100_000;
-    private static final long IDLE_SECONDS = 10;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private final SqliteSettings settings;
     private final PinnedFile file;
@@ -34,23 +33,11 @@ final class SqliteReaderPool implements AutoCloseable {
      */
     private boolean isClosed;
 
-    SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
+    SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker, NodeThreads owner) {
         this.settings = settings;
         this.file = file;
         this.faultTracker = faultTracker;
-        AtomicInteger threadCount = new AtomicInteger();
-        this.threads = new ThreadPoolExecutor(
-                settings.readers(),
-                settings.readers(),
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MAX_QUEUED_READS),
-                task -> {
-                    Thread thread = new Thread(task, "muster-sqlite-reader-" + threadCount.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        threads.allowCoreThreadTimeOut(true);
+        this.threads = owner.newFixedPool(owner.numbered("muster-sqlite-reader"), settings.readers(), MAX_QUEUED_READS);
     }
 
     /** Runs a read on a pool thread. The future fails immediately if the queue is full or the pool is closed. */
@@ -70,7 +57,7 @@ final class SqliteReaderPool implements AutoCloseable {
     public void close() {
         threads.shutdown();
         try {
-            threads.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS);
+            threads.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -46,14 +47,13 @@ final class SqliteWriter implements AutoCloseable {
     /** The write connection, or null until the next transaction opens one. Accessed only by the writer thread. */
     private @Nullable JournalConnection connection;
 
-    SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker) {
+    SqliteWriter(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker, NodeThreads threads) {
         this.settings = settings;
         this.file = file;
         this.faultTracker = faultTracker;
         this.checkpointer = new WalCheckpointer(settings.file(), System.nanoTime());
         this.queue = new LinkedBlockingQueue<>(settings.queueWrites());
-        this.thread = new Thread(this::writeUntilClosed, "muster-sqlite-writer");
-        thread.setDaemon(true);
+        this.thread = threads.newThread("muster-sqlite-writer", this::writeUntilClosed);
     }
 
     void start() {

@@ -9,6 +9,7 @@ import com.datastax.oss.driver.api.core.metadata.Node;
 import com.datastax.oss.driver.api.core.session.Request;
 import com.datastax.oss.driver.api.core.tracker.RequestTracker;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
@@ -305,20 +306,21 @@ class CassandraReadersTest {
     }
 
     private static AsyncClock ahead(Duration skew) {
+        AsyncClock machine = AsyncClock.system(NodeThreads.standalone("test"));
         return new AsyncClock() {
             @Override
             public long millis() {
-                return AsyncClock.SYSTEM.millis() + skew.toMillis();
+                return machine.millis() + skew.toMillis();
             }
 
             @Override
             public long nanos() {
-                return AsyncClock.SYSTEM.nanos();
+                return machine.nanos();
             }
 
             @Override
             public CompletableFuture<Boolean> completeAfter(Duration delay) {
-                return AsyncClock.SYSTEM.completeAfter(delay);
+                return machine.completeAfter(delay);
             }
         };
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.postgresql.PostgresqlWitness;
 import dev.muster.persistence.postgresql.TestPostgresql;
 import dev.muster.persistence.postgresql.connection.Database;
@@ -186,7 +187,8 @@ class StoreCtlTest {
                 0xabc,
                 new TreeSet<>(List.of(new NodeId("127.0.0.1", 1, 11), new NodeId("127.0.0.1", 2, 12))),
                 List.of());
-        try (Database database = Database.open(settings, () -> {})) {
+        try (NodeThreads threads = NodeThreads.standalone("muster-postgresql");
+                Database database = Database.open(settings, threads, () -> {})) {
             assertThat(new PostgresqlWitness(database, "shop").replace(record))
                     .succeedsWithin(Duration.ofMinutes(1))
                     .isEqualTo(record);

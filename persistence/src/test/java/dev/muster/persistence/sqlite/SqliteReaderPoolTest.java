@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.io.NotSerializableException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -21,8 +22,9 @@ class SqliteReaderPoolTest {
         SqliteSettings settings = SqliteSettings.of(folder.resolve("journal.db"));
         SqliteFaultTracker faultTracker = new SqliteFaultTracker();
         try (PinnedFile file = new PinnedFile(settings);
-                SqliteWriter writer = new SqliteWriter(settings, file, faultTracker);
-                SqliteReaderPool readers = new SqliteReaderPool(settings, file, faultTracker)) {
+                SqliteWriter writer = new SqliteWriter(settings, file, faultTracker, NodeThreads.standalone("test"));
+                SqliteReaderPool readers =
+                        new SqliteReaderPool(settings, file, faultTracker, NodeThreads.standalone("test"))) {
             writer.start();
             writer.submit(JournalConnection::storeIdentity).join();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreFault.Kind;
@@ -47,7 +48,7 @@ class SqliteWriterTest {
         settings = SqliteSettings.of(folder.resolve("journal.db")).withBusyTimeout(Duration.ofMillis(300));
         file = new PinnedFile(settings);
         faultTracker = new SqliteFaultTracker();
-        writer = new SqliteWriter(settings, file, faultTracker);
+        writer = new SqliteWriter(settings, file, faultTracker, NodeThreads.standalone("test"));
     }
 
     @AfterEach
@@ -95,7 +96,7 @@ class SqliteWriterTest {
     void lock_timeouts_of_queued_batches_do_not_add_up() throws SQLException {
         SqliteSettings oneByOne = new SqliteSettings(
                 settings.file(), Synchronous.NORMAL, 100, 1, Duration.ofMillis(500), settings.readers());
-        SqliteWriter slow = new SqliteWriter(oneByOne, file, faultTracker);
+        SqliteWriter slow = new SqliteWriter(oneByOne, file, faultTracker, NodeThreads.standalone("test"));
         slow.start();
         slow.submit(db -> entity(db, "opened")).join();
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
@@ -118,7 +119,8 @@ class SqliteWriterTest {
     @Test
     @Tag("slow")
     void a_batch_waiting_for_a_lock_fails_only_the_tasks_past_their_deadline() throws Exception {
-        SqliteWriter patient = new SqliteWriter(settings.withBusyTimeout(Duration.ofSeconds(3)), file, faultTracker);
+        SqliteWriter patient = new SqliteWriter(
+                settings.withBusyTimeout(Duration.ofSeconds(3)), file, faultTracker, NodeThreads.standalone("test"));
         assertThat(entities()).isZero();
         try (Connection other = DriverManager.getConnection("jdbc:sqlite:" + settings.file());
                 Statement statement = other.createStatement()) {
@@ -194,7 +196,8 @@ class SqliteWriterTest {
 
     @Test
     void a_full_queue_rejects_a_write_immediately() {
-        SqliteWriter small = new SqliteWriter(settings.withQueueWrites(1), file, new SqliteFaultTracker());
+        SqliteWriter small = new SqliteWriter(
+                settings.withQueueWrites(1), file, new SqliteFaultTracker(), NodeThreads.standalone("test"));
         CompletableFuture<Integer> first = small.submit(db -> entity(db, "first"));
 
         CompletableFuture<Integer> second = small.submit(db -> entity(db, "second"));

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
@@ -155,9 +155,8 @@ final class ClusterEndpoints {
         Optional<String> owner;
         List<MissingMember> missing = List.of();
         try {
-            owner = node.where(type.type(), id)
-                    .toCompletableFuture()
-                    .orTimeout(MemberQueryClient.QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            owner = NodeThreads.of(node.system())
+                    .orTimeout(node.where(type.type(), id).toCompletableFuture(), MemberQueryClient.QUERY_TIMEOUT)
                     .join()
                     .map(NodeId::address);
         } catch (CompletionException lookupFailure) {

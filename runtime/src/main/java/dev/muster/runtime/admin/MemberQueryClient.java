@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.RootActorPath;
@@ -107,11 +107,12 @@ final class MemberQueryClient {
                         .child("system")
                         .child(AdminActor.NAME));
         // An ask throws if the actor system has already stopped, so it runs inside the stage.
-        return CompletableFuture.completedFuture(AdminJson.toBytes(query))
+        var answer = CompletableFuture.completedFuture(AdminJson.toBytes(query))
                 .thenCompose(bytes -> Patterns.ask(actor, bytes, QUERY_TIMEOUT))
-                .thenApply(reply -> AdminJson.parse((byte[]) reply))
-                // the ask's own timeout never fires once the actor system has stopped
-                .orTimeout(QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(reply -> AdminJson.parse((byte[]) reply));
+        // The ask's own timeout never fires once the actor system has stopped.
+        return NodeThreads.of(system)
+                .orTimeout(answer, QUERY_TIMEOUT)
                 .exceptionally(failure -> problemReply("did not answer within " + QUERY_TIMEOUT.toSeconds() + " s"));
     }
 

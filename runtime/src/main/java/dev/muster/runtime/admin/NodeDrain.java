@@ -3,13 +3,13 @@ package dev.muster.runtime.admin;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.AbstractExtensionId;
@@ -74,8 +74,8 @@ public final class NodeDrain implements Extension {
             LOG.info("Draining this node at an operator's request: handing off its entities, leaving the "
                     + "cluster and stopping");
             node.timeline().record("member", "an operator requested a drain of this node");
-            Thread thread = new Thread(() -> shutDown(node), "muster-drain");
-            thread.setDaemon(false);
+            Thread thread = NodeThreads.of(node.system()).newThread("muster-drain", () -> shutDown(node));
+            thread.setDaemon(false); // It outlives the actor system, and the JVM must wait for it.
             thread.start();
         }
         return started;
@@ -87,11 +87,12 @@ public final class NodeDrain implements Extension {
      */
     private void shutDown(Node node) {
         try {
-            CoordinatedShutdown.get(node.system())
+            CompletableFuture<Done> stopped = CoordinatedShutdown.get(node.system())
                     .runAll(CoordinatedShutdown.jvmExitReason())
                     .toCompletableFuture()
-                    .exceptionally(failure -> Done.done())
-                    .completeOnTimeout(Done.done(), SHUTDOWN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .exceptionally(failure -> Done.done());
+            NodeThreads.of(node.system())
+                    .completeOnTimeout(stopped, Done.done(), SHUTDOWN_TIMEOUT)
                     .join();
             node.close();
         } finally {

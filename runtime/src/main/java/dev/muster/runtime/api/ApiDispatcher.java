@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -50,7 +51,7 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     ApiDispatcher(Node node, ApiDefinition definition, Duration hookTimeout) {
-        this.hooks = new HookRunner(hookTimeout);
+        this.hooks = new HookRunner(NodeThreads.of(node.system()), hookTimeout);
         this.node = node;
         this.definition = definition;
         this.access = definition.access();

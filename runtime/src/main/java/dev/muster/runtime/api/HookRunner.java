@@ -1,15 +1,14 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -19,19 +18,16 @@ final class HookRunner implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(HookRunner.class);
     private static final int MAX_THREADS = 64;
 
+    private final NodeThreads owner;
     private final Duration timeout;
 
     /** The queue is bounded by the limit on requests in progress, because a task that times out is removed. */
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            MAX_THREADS, MAX_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "muster-api-hook");
-                thread.setDaemon(true);
-                return thread;
-            });
+    private final ThreadPoolExecutor threads;
 
-    HookRunner(Duration timeout) {
+    HookRunner(NodeThreads owner, Duration timeout) {
+        this.owner = owner;
         this.timeout = timeout;
-        threads.allowCoreThreadTimeOut(true);
+        this.threads = owner.newFixedPool(owner.named("muster-api-hook"), MAX_THREADS, Integer.MAX_VALUE);
     }
 
     /**
@@ -53,7 +49,7 @@ final class HookRunner implements AutoCloseable {
             return CompletableFuture.failedFuture(
                     new ApiProblem(ProblemType.UNAVAILABLE, "This node is shutting down."));
         }
-        return result.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS).exceptionallyCompose(failure -> {
+        return owner.orTimeout(result, timeout).exceptionallyCompose(failure -> {
             if (!(failure instanceof TimeoutException)) {
                 return CompletableFuture.failedFuture(failure);
             }

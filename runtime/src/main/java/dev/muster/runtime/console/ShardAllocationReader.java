@@ -3,6 +3,7 @@ package dev.muster.runtime.console;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.ddata.LWWRegister;
@@ -19,6 +19,7 @@ import org.apache.pekko.cluster.ddata.LWWRegisterKey;
 import org.apache.pekko.cluster.ddata.Replicator;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.pattern.Patterns;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads shard ownership from this node's replica of each shard coordinator's state.
@@ -47,12 +48,13 @@ final class ShardAllocationReader {
         Config sharding = system.settings().config().getConfig("pekko.cluster.sharding");
         if (sharding.getString("role").isEmpty()
                 && sharding.getString("state-store-mode").equals("ddata")) {
-            CompletableFuture.allOf(types.stream()
+            CompletableFuture<@Nullable Void> replies = CompletableFuture.allOf(types.stream()
                             .map(type -> readCoordinatorState(type)
                                     .thenAccept(reply -> shardCountsByType.put(type, countShardsByOwner(reply))))
                             .toArray(CompletableFuture<?>[]::new))
-                    .exceptionally(failure -> null)
-                    .completeOnTimeout(null, MAX_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .exceptionally(failure -> null);
+            NodeThreads.of(system)
+                    .completeOnTimeout(replies, null, Duration.ofMillis(MAX_WAIT_MILLIS))
                     .join();
         }
         return shardCountsByType;

@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
@@ -16,8 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
@@ -29,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs consumers on a real node, with threads of their own and the event log of the node's store. Thread safe. */
 final class NodeConsumerHost implements ConsumerHost {
+    /** Far more than a consumer has shares, which leaves room for calls that have timed out and never return. */
+    private static final int MAX_THREADS = 1024;
+
     private final Node node;
     private final Sharding sharding;
     private final NodeLease lease;
@@ -48,7 +50,7 @@ final class NodeConsumerHost implements ConsumerHost {
 
     @Override
     public Platform platform() {
-        return Platform.Real.INSTANCE;
+        return Platform.of(node.system());
     }
 
     @Override
@@ -62,19 +64,13 @@ final class NodeConsumerHost implements ConsumerHost {
     }
 
     /**
-     * Creates an unbounded pool, which is safe because each share runs one task at a time. Idle threads exit after a
-     * minute.
+     * Creates a pool that grows with the work, which is limited because each share runs one task at a time.
      */
     @Override
     public Executor newExecutor(String consumerName) {
-        ClassLoader classLoader = node.system().dynamicAccess().classLoader();
-        AtomicInteger threadCount = new AtomicInteger();
-        ExecutorService executor = Executors.newCachedThreadPool(task -> {
-            Thread thread = new Thread(task, "muster-consumer-" + consumerName + "-" + threadCount.incrementAndGet());
-            thread.setDaemon(true);
-            thread.setContextClassLoader(classLoader);
-            return thread;
-        });
+        NodeThreads threads = NodeThreads.of(node.system());
+        ExecutorService executor =
+                threads.newElasticPool(threads.numbered("muster-consumer-" + consumerName), MAX_THREADS);
         node.system().classicSystem().registerOnTermination((Runnable) executor::shutdownNow);
         return executor;
     }

@@ -9,9 +9,11 @@ import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.NodeStore;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -19,7 +21,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -32,8 +33,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class ClusterJoiner {
     private static final long POLL_INTERVAL_MILLIS = 50;
-    private static final Executor RETRY_EXECUTOR =
-            CompletableFuture.delayedExecutor(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
 
     private final ActorSystem<?> system;
     private final NodeSettings settings;
@@ -160,7 +159,9 @@ public final class ClusterJoiner {
             return isFinished
                     ? CompletableFuture.failedFuture(
                             new IllegalStateException("no member responded to the join handshake"))
-                    : CompletableFuture.supplyAsync(() -> members, RETRY_EXECUTOR)
+                    : CompletableFuture.supplyAsync(
+                                    () -> members,
+                                    NodeThreads.of(system).delayed(Duration.ofMillis(POLL_INTERVAL_MILLIS)))
                             .thenCompose(this::awaitCompatibleMembers);
         });
     }

@@ -4,9 +4,10 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.Witness;
 import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.NoStoreAccessException;
+import dev.muster.membership.threads.NodeThreads;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -17,8 +18,8 @@ import java.util.function.Function;
  * reaches a store, the request fails with {@link NoStoreAccessException}. Without a lease, this node then gives way
  * instead of waiting for its store, since it can neither serve nor admit the other. Thread safe.
  */
-record FallbackWitness(Witness own, RelayedWitness relayed) implements ActivityWitness {
-    private static final long FALLBACK_DELAY_MILLIS = 1_000;
+record FallbackWitness(Witness own, RelayedWitness relayed, NodeThreads threads) implements ActivityWitness {
+    private static final Duration FALLBACK_DELAY = Duration.ofSeconds(1);
 
     @Override
     public CompletionStage<ClusterRecord> read() {
@@ -39,8 +40,7 @@ record FallbackWitness(Witness own, RelayedWitness relayed) implements ActivityW
 
     private CompletionStage<ClusterRecord> call(Function<Witness, CompletionStage<ClusterRecord>> request) {
         CompletableFuture<ClusterRecord> direct = request.apply(own).toCompletableFuture();
-        CompletableFuture<ClusterRecord> result = direct.copy()
-                .orTimeout(FALLBACK_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+        CompletableFuture<ClusterRecord> result = threads.orTimeout(direct.copy(), FALLBACK_DELAY)
                 .exceptionallyCompose(failure -> request.apply(relayed))
                 .exceptionallyCompose(failure -> relayed.doesOutsiderReachStore()
                         .thenCompose(isAlone ->

@@ -2,6 +2,7 @@ package dev.muster.runtime.join;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.util.Collection;
@@ -12,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -63,14 +63,15 @@ final class JoinHandshake {
         }
         Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
         Address address = new Address(self.protocol(), self.system(), contact.host(), contact.port());
-        return Patterns.ask(system.actorSelection(address + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT)
+        CompletableFuture<@Nullable Void> answered = Patterns.ask(
+                        system.actorSelection(address + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT)
                 .<Void>handle((response, failure) -> {
                     onResponse(contact, response);
                     return null;
                 })
                 .toCompletableFuture()
-                .copy()
-                .completeOnTimeout(null, RESEND_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                .copy();
+        return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
     }
 
     private void onResponse(ContactPoint contact, @Nullable Object response) {

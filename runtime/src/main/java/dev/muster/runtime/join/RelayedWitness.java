@@ -8,6 +8,7 @@ import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.NodeThreads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -70,7 +71,7 @@ public final class RelayedWitness implements ActivityWitness {
 
     /** Returns access to this node's own store that falls back on the other members. */
     static Witness asFallbackFor(ActorSystem system, Witness store) {
-        return new FallbackWitness(store, new RelayedWitness(system, true));
+        return new FallbackWitness(store, new RelayedWitness(system, true), NodeThreads.of(system));
     }
 
     /** Starts relaying the requests of other members to this node's store. */

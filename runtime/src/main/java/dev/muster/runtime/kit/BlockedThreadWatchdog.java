@@ -1,10 +1,10 @@
 package dev.muster.runtime.kit;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
+import java.time.Duration;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 final class BlockedThreadWatchdog implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(BlockedThreadWatchdog.class);
     private static final int MAX_BLOCKED_SECONDS = 10;
-    private static final ScheduledThreadPoolExecutor SAMPLER = createSampler();
+
+    /** Shared by all kits, since a test may create thousands. Its threads end while no kit is open. */
+    private static final NodeThreads THREADS = NodeThreads.standalone("muster-kit-watchdog");
 
     private final Thread kitThread = Thread.currentThread();
     private final VirtualScheduler scheduler;
@@ -30,19 +32,7 @@ final class BlockedThreadWatchdog implements AutoCloseable {
     /** Starts watching the calling thread. */
     BlockedThreadWatchdog(VirtualScheduler scheduler) {
         this.scheduler = scheduler;
-        this.sampling = SAMPLER.scheduleWithFixedDelay(this::sample, 1, 1, TimeUnit.SECONDS);
-    }
-
-    private static ScheduledThreadPoolExecutor createSampler() {
-        ScheduledThreadPoolExecutor sampler = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "muster-kit-watchdog");
-            thread.setDaemon(true);
-            return thread;
-        });
-        sampler.setRemoveOnCancelPolicy(true);
-        sampler.setKeepAliveTime(5, TimeUnit.SECONDS);
-        sampler.allowCoreThreadTimeOut(true);
-        return sampler;
+        this.sampling = THREADS.repeat(Duration.ofSeconds(1), this::sample);
     }
 
     private synchronized void sample() {

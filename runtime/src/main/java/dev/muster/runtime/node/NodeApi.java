@@ -1,6 +1,7 @@
 package dev.muster.runtime.node;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
@@ -48,7 +49,8 @@ public final class NodeApi {
         ApiCertificates tls = ApiCertificates.start(node.system().classicSystem());
         ApiServer server;
         try {
-            server = resources.add(new ApiServer(settings, started, tls == null ? null : tls::createEngine));
+            server = resources.add(new ApiServer(
+                    settings, started, tls == null ? null : tls::createEngine, NodeThreads.of(node.system())));
         } catch (IOException e) {
             throw new StartFailure(
                     "the HTTP API cannot listen on port " + settings.port() + " on " + settings.host() + " ("

@@ -1,8 +1,8 @@
 package dev.muster.runtime.shutdown;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -19,16 +19,21 @@ public final class PreShutdownHooks {
     /** The time limit for all hooks together. */
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+    private final NodeThreads threads;
     private final ResourceStack hooks = new ResourceStack();
     private final AtomicBoolean isClosing = new AtomicBoolean();
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
+
+    private PreShutdownHooks(NodeThreads threads) {
+        this.threads = threads;
+    }
 
     /**
      * Creates the hooks and registers them with Pekko's coordinated shutdown, which runs them on JVM exit. A downed
      * node cannot serve requests, so its shutdown skips them.
      */
     static PreShutdownHooks install(ActorSystem<?> system) {
-        PreShutdownHooks instance = new PreShutdownHooks();
+        PreShutdownHooks instance = new PreShutdownHooks(NodeThreads.of(system));
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
         shutdown.addTask(
                 CoordinatedShutdown.PhaseServiceUnbind(),
@@ -59,11 +64,9 @@ public final class PreShutdownHooks {
      */
     CompletableFuture<Done> close() {
         if (isClosing.compareAndSet(false, true)) {
-            Thread thread = new Thread(this::closeAll, "muster-callers");
-            thread.setDaemon(true);
-            thread.start();
+            threads.newThread("muster-callers", this::closeAll).start();
         }
-        return closed.completeOnTimeout(Done.done(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return threads.completeOnTimeout(closed, Done.done(), TIMEOUT);
     }
 
     private void closeAll() {

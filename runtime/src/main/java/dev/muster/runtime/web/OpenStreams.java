@@ -1,11 +1,11 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -20,9 +20,9 @@ final class OpenStreams {
     private final StreamWriterPool writers;
     private volatile boolean isClosed;
 
-    OpenStreams(StreamLimit limit, ScheduledExecutorService timer) {
+    OpenStreams(StreamLimit limit, NodeThreads threads) {
         this.limit = limit;
-        this.writers = new StreamWriterPool(timer);
+        this.writers = new StreamWriterPool(threads);
     }
 
     /**

@@ -2,15 +2,15 @@ package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import org.slf4j.Logger;
 
 /**
@@ -26,16 +26,21 @@ import org.slf4j.Logger;
  */
 public final class Pages implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Pages.class);
-    private static final long TICK_INTERVAL_MILLIS = 200;
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
+    private static final int MAX_SAMPLER_THREADS = 1024;
 
     private final Routes routes;
     private final List<HostName> names;
     private final OpenStreams streams;
-    private final ScheduledExecutorService ticker =
-            Executors.newSingleThreadScheduledExecutor(daemonThreadFactory("muster-web-ticker"));
+
+    /** Not those of a node, because a server may run without one, and reports its state after it has stopped. */
+    private final NodeThreads threads = NodeThreads.standalone("muster-web");
+
+    private final List<Future<?>> tickers = new CopyOnWriteArrayList<>();
 
     /** Uses at most one thread per stream that has clients, so that a slow snapshot does not delay other streams. */
-    private final ExecutorService samplers = Executors.newCachedThreadPool(daemonThreadFactory("muster-web-snapshot"));
+    private final ExecutorService samplers =
+            threads.newElasticPool(threads.named("muster-web-snapshot"), MAX_SAMPLER_THREADS);
 
     /**
      * Creates an instance that serves {@code routes}, which must not change afterward, and accepts no additional host
@@ -54,7 +59,7 @@ public final class Pages implements AutoCloseable {
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
         this.names = names.stream().map(HostName::of).toList();
-        this.streams = new OpenStreams(routes.streamLimit(), ticker);
+        this.streams = new OpenStreams(routes.streamLimit(), threads);
         scheduleOnTick(() -> {
             streams.tick(System.nanoTime());
             routes.streams().forEach(stream -> stream.refreshSnapshotAsync(samplers));
@@ -99,30 +104,26 @@ public final class Pages implements AutoCloseable {
     @Override
     public void close() {
         streams.close();
-        ticker.shutdownNow();
+        tickers.forEach(ticker -> ticker.cancel(false));
         samplers.shutdownNow();
+        threads.close();
     }
 
-    /** Runs a task every {@value #TICK_INTERVAL_MILLIS} ms until this instance is closed. */
-    @SuppressWarnings("FutureReturnValueIgnored") // the task catches every exception, and close() stops the ticker
+    /** Runs a task every {@link #TICK_INTERVAL} until this instance is closed. */
     void scheduleOnTick(Runnable task) {
         Runnable guarded = () -> {
             try {
                 task.run();
-            } catch (Throwable e) { // anything that escapes would cancel all later runs
-                if (!ticker.isShutdown()) {
+            } catch (Throwable e) { // A tick that overlaps close() is expected to fail.
+                if (!samplers.isShutdown()) {
                     LOG.warn("Periodic maintenance of web connections and event streams failed", e);
                 }
             }
         };
-        ticker.scheduleWithFixedDelay(guarded, TICK_INTERVAL_MILLIS, TICK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        tickers.add(threads.repeat(TICK_INTERVAL, guarded));
     }
 
-    static ThreadFactory daemonThreadFactory(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        };
+    NodeThreads threads() {
+        return threads;
     }
 }

@@ -1,11 +1,10 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.threads.NodeThreads;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,25 +23,19 @@ final class StreamWriterPool implements Executor {
     private static final int MIN_THREADS = 8;
     private static final int MAX_THREADS = 1024;
     private static final long BLOCKED_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
-    private static final long CHECK_INTERVAL_MILLIS = 20;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
 
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            MIN_THREADS,
-            MIN_THREADS,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Pages.daemonThreadFactory("muster-events"),
-            (task, closedPool) -> task.run()); // A client must still be able to release its resources.
-
+    private final ThreadPoolExecutor threads;
     private final Map<Thread, Long> startNanosByThread = new ConcurrentHashMap<>();
     private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
     private final LongAdder completedSinceCheck = new LongAdder();
-    private final ScheduledExecutorService timer;
+    private final Executor afterCheckInterval;
 
-    StreamWriterPool(ScheduledExecutorService timer) {
-        this.timer = timer;
-        threads.allowCoreThreadTimeOut(true);
+    StreamWriterPool(NodeThreads owner) {
+        this.afterCheckInterval = owner.delayed(CHECK_INTERVAL);
+        this.threads = owner.newFixedPool(owner.named("muster-events"), MIN_THREADS, Integer.MAX_VALUE);
+        // A client must still be able to release its resources.
+        threads.setRejectedExecutionHandler((task, closedPool) -> task.run());
     }
 
     @Override
@@ -60,16 +53,12 @@ final class StreamWriterPool implements Executor {
     }
 
     private void scheduleCheck() {
-        if (isCheckScheduled.compareAndSet(false, true)) {
-            try {
-                Object unused = timer.schedule(this::resize, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException closed) {
-                // The pool is closing too, so its size no longer matters.
-            }
+        if (!threads.isShutdown() && isCheckScheduled.compareAndSet(false, true)) {
+            afterCheckInterval.execute(this::resize);
         }
     }
 
-    private void resize() {
+    private synchronized void resize() {
         isCheckScheduled.set(false);
         long nowNanos = System.nanoTime();
         long blocked = startNanosByThread.values().stream()

@@ -3,12 +3,12 @@ package dev.muster.runtime.web;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -45,8 +45,8 @@ public final class WebServer implements AutoCloseable {
     private final HttpServer server;
     private final Routes routes;
     private final HostPolicy policy;
-    private final RequestReaderPool readers = new RequestReaderPool(Pages.daemonThreadFactory("muster-web"));
-    private final ThreadPoolExecutor handlers = newHandlerPool();
+    private final RequestReaderPool readers;
+    private final ThreadPoolExecutor handlers;
     private final Pages pages;
 
     /** The threads that are writing a response, with the time at which each began. */
@@ -57,18 +57,9 @@ public final class WebServer implements AutoCloseable {
         this.policy = policy;
         this.routes = routes;
         this.pages = new Pages(routes);
-    }
-
-    private static ThreadPoolExecutor newHandlerPool() {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                HANDLER_THREADS,
-                HANDLER_THREADS,
-                10,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(MAX_QUEUED_REQUESTS),
-                Pages.daemonThreadFactory("muster-web-handler"));
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+        NodeThreads threads = pages.threads();
+        this.readers = new RequestReaderPool(threads.named("muster-web"));
+        this.handlers = threads.newFixedPool(threads.named("muster-web-handler"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
     }
 
     /**

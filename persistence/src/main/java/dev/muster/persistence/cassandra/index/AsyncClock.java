@@ -1,29 +1,30 @@
 package dev.muster.persistence.cassandra.index;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** A source of wall-clock time, monotonic time and asynchronous delays. */
 public interface AsyncClock {
-    /** The clock of this machine. */
-    AsyncClock SYSTEM = new AsyncClock() {
-        @Override
-        public long millis() {
-            return System.currentTimeMillis();
-        }
+    /** Returns the clock of this machine. */
+    static AsyncClock system(NodeThreads threads) {
+        return new AsyncClock() {
+            @Override
+            public long millis() {
+                return System.currentTimeMillis();
+            }
 
-        @Override
-        public long nanos() {
-            return System.nanoTime();
-        }
+            @Override
+            public long nanos() {
+                return System.nanoTime();
+            }
 
-        @Override
-        public CompletableFuture<Boolean> completeAfter(Duration delay) {
-            return CompletableFuture.supplyAsync(
-                    () -> true, CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS));
-        }
-    };
+            @Override
+            public CompletableFuture<Boolean> completeAfter(Duration delay) {
+                return threads.completeOnTimeout(new CompletableFuture<>(), true, delay);
+            }
+        };
+    }
 
     /** Returns the wall-clock time in epoch milliseconds. It may be wrong and may jump. */
     long millis();

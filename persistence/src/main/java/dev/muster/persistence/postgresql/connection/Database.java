@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -11,10 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,17 +52,18 @@ public final class Database implements AutoCloseable {
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
 
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "muster-postgresql-timer");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final NodeThreads threads;
+
+    /** Runs the scheduled tasks one at a time. */
+    private final ExecutorService timer;
 
     private volatile boolean isClosed;
     private boolean isFaultLogged;
 
-    private Database(PostgresqlSettings settings, Runnable onUnknownOutcome) {
+    private Database(PostgresqlSettings settings, NodeThreads threads, Runnable onUnknownOutcome) {
         this.settings = settings;
+        this.threads = threads;
+        this.timer = threads.newElasticPool(threads.named("muster-postgresql-timer"), 1);
         this.onUnknownOutcome = onUnknownOutcome;
         this.writes = addGroup("writer", 2);
         this.fences = addGroup("recovery", 1);
@@ -79,8 +78,8 @@ public final class Database implements AutoCloseable {
      *
      * @param onUnknownOutcome called for each write that is repeated because its outcome is unknown
      */
-    public static Database open(PostgresqlSettings settings, Runnable onUnknownOutcome) {
-        Database database = new Database(settings, onUnknownOutcome);
+    public static Database open(PostgresqlSettings settings, NodeThreads threads, Runnable onUnknownOutcome) {
+        Database database = new Database(settings, threads, onUnknownOutcome);
         database.workers.forEach(worker -> worker.thread().start());
         database.expireRequests();
         return database;
@@ -125,10 +124,10 @@ public final class Database implements AutoCloseable {
 
     /** Runs a task that does not block after a delay. If the database is closed, runs {@code ifClosed} instead. */
     public void schedule(Duration delay, Runnable task, Runnable ifClosed) {
-        try {
-            ScheduledFuture<?> unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException closed) {
+        if (timer.isShutdown()) {
             ifClosed.run();
+        } else {
+            threads.delayed(delay, timer).execute(task);
         }
     }
 
@@ -260,7 +259,7 @@ public final class Database implements AutoCloseable {
         RequestQueue queue = new RequestQueue(settings);
         queues.add(queue);
         for (int i = 1; i <= connections; i++) {
-            workers.add(new Worker(this, queue, name + "-" + i));
+            workers.add(new Worker(this, threads, queue, name + "-" + i));
         }
         return queue;
     }

@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
@@ -22,6 +23,7 @@ final class Worker {
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(500));
 
+    private final NodeThreads threads;
     private final Database database;
     private final RequestQueue queue;
     private final WriteCounter counter = new WriteCounter();
@@ -41,11 +43,11 @@ final class Worker {
     private long lastUsedNanos;
     private int consecutiveFailures;
 
-    Worker(Database database, RequestQueue queue, String name) {
+    Worker(Database database, NodeThreads threads, RequestQueue queue, String name) {
         this.database = database;
         this.queue = queue;
-        this.thread = new Thread(this::serveUntilClosed, "muster-postgresql-" + name);
-        thread.setDaemon(true);
+        this.threads = threads;
+        this.thread = threads.newThread("muster-postgresql-" + name, this::serveUntilClosed);
     }
 
     Thread thread() {
@@ -91,9 +93,8 @@ final class Worker {
         Session stuck = session;
         if (sent != null && stuck != null && nowNanos - sent >= limit.toNanos()) {
             sentNanos = null;
-            Thread aborter = new Thread(() -> Connector.discard(stuck.connection()), thread.getName() + "-abort");
-            aborter.setDaemon(true);
-            aborter.start();
+            threads.newThread(thread.getName() + "-abort", () -> Connector.discard(stuck.connection()))
+                    .start();
         }
     }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.FencedException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ class IndexWriterTest {
 
     @Test
     void a_fenced_out_writer_gets_the_write_failure_even_if_indexing_also_fails() {
-        IndexWriter indexWriter = new IndexWriter(new BrokenIndex(), AsyncClock.SYSTEM);
+        IndexWriter indexWriter = new IndexWriter(new BrokenIndex(), AsyncClock.system(NodeThreads.standalone("test")));
         FencedException refused = new FencedException("Type|a", 1, 2);
 
         CompletableFuture<IndexEntry> written =

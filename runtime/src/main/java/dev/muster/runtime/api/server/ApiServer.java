@@ -1,5 +1,6 @@
 package dev.muster.runtime.api.server;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiSettings;
 import io.netty.bootstrap.ServerBootstrap;
@@ -50,7 +51,8 @@ public final class ApiServer implements AutoCloseable {
      * @param tls creates the engine for each connection; null for plain HTTP
      * @throws IOException if the address cannot be bound
      */
-    public ApiServer(ApiSettings settings, ApiDispatcher dispatcher, @Nullable Supplier<SSLEngine> tls)
+    public ApiServer(
+            ApiSettings settings, ApiDispatcher dispatcher, @Nullable Supplier<SSLEngine> tls, NodeThreads threads)
             throws IOException {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getByName(settings.host()), settings.port());
         this.settings = settings;
@@ -60,7 +62,7 @@ public final class ApiServer implements AutoCloseable {
         // Netty 4.2 deprecates this class, but its replacement does not exist in 4.1.
         this.eventLoops = new NioEventLoopGroup(
                 Math.min(MAX_EVENT_LOOPS, (Runtime.getRuntime().availableProcessors() + 1) / 2),
-                new DefaultThreadFactory("muster-api-io", true));
+                threads.counted(new DefaultThreadFactory("muster-api-io", true)));
         ChannelFuture binding = new ServerBootstrap()
                 .group(eventLoops)
                 .channel(NioServerSocketChannel.class)

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
@@ -8,10 +9,8 @@ import dev.muster.sharding.foundation.watch.ResultPage;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -38,13 +37,9 @@ public final class StoreEventHistory implements EventHistory, Extension {
     private volatile @Nullable Supplier<StoreView> store;
 
     private StoreEventHistory(ExtendedActorSystem system) {
-        readers = new ThreadPoolExecutor(
-                THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_QUEUED_READS), task -> {
-                    Thread thread = new Thread(task, system.name() + "-muster-event-history");
-                    thread.setDaemon(true);
-                    return thread;
-                });
-        readers.allowCoreThreadTimeOut(true);
+        NodeThreads threads = NodeThreads.of(system);
+        readers =
+                threads.newFixedPool(threads.named(system.name() + "-muster-event-history"), THREADS, MAX_QUEUED_READS);
         system.registerOnTermination(readers::shutdown);
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
@@ -21,7 +22,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -187,12 +187,10 @@ final class StoreScanner {
      * remaining checks are then canceled.
      */
     <I, T> Optional<T> findFirstInParallel(List<I> items, Function<I, Optional<T>> check) {
-        ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
-            Thread thread = new Thread(task, "muster-store-scan");
-            thread.setDaemon(true);
-            return thread;
-        });
-        try {
+        // A scan also runs without a node, so it owns its threads.
+        NodeThreads threads = NodeThreads.standalone("muster-store-scan");
+        ExecutorService pool = threads.newElasticPool(threads.named("muster-store-scan"), THREADS);
+        try (threads) {
             List<Future<Optional<T>>> results = new ArrayList<>();
             for (I item : items) {
                 results.add(pool.submit(() -> check.apply(item)));

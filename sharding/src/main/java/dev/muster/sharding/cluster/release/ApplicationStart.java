@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
@@ -44,7 +44,7 @@ public final class ApplicationStart implements Extension {
             return;
         }
         // The actor system's scheduler would run the task early when a failed application stops the node.
-        CompletionStage<Boolean> unused = started.completeOnTimeout(true, TIME_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        CompletionStage<Boolean> unused = NodeThreads.of(system).completeOnTimeout(started, true, TIME_LIMIT);
         ProtocolRegistry registry = ProtocolRegistry.of(system);
         for (TypeProtocol type : registry.all()) {
             if (!type.name().startsWith(BUILT_IN_TYPE_PREFIX)) {

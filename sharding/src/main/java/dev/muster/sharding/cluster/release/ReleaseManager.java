@@ -1,12 +1,14 @@
 package dev.muster.sharding.cluster.release;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.codec.OtherRelease;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +17,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -80,7 +81,7 @@ public final class ReleaseManager {
                 ProtocolRegistry.of(system)::all,
                 ProtocolRegistry.of(system)::rollout,
                 new DurableContractStore(system),
-                CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS));
+                NodeThreads.of(system).delayed(Duration.ofMillis(RETRY_MILLIS)));
     }
 
     /** Creates a manager that schedules the retries of failed store operations on {@code retryExecutor}. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.HotEntity;
 import dev.muster.sharding.ShardView;
@@ -337,10 +338,10 @@ public final class EntityRegion implements EntityGateway {
         if (present != null) {
             return present.copy();
         }
-        CompletionStage<?> unused = pekkoRegion
-                .thenCompose(actor -> Patterns.ask(
-                        actor, new ShardRegion.GetClusterShardingStats(REGION_STATS_TIMEOUT), STATS_QUERY_TIMEOUT))
-                .orTimeout(STATS_QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        CompletableFuture<Object> reply = pekkoRegion.thenCompose(actor -> Patterns.ask(
+                actor, new ShardRegion.GetClusterShardingStats(REGION_STATS_TIMEOUT), STATS_QUERY_TIMEOUT));
+        CompletionStage<?> unused = NodeThreads.of(node.system())
+                .orTimeout(reply, STATS_QUERY_TIMEOUT)
                 .thenApply(stats -> locationsByShard((ShardRegion.ClusterShardingStats) stats))
                 .whenComplete((owners, failure) -> {
                     pendingLocationQuery.set(null);

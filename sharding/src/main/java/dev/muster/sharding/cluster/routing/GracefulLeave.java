@@ -1,11 +1,11 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.Cluster;
@@ -51,9 +51,8 @@ final class GracefulLeave {
         if (Cluster.get(node.system()).isTerminated() || !node.lease().isValid()) {
             return CompletableFuture.completedFuture(Done.done());
         }
-        return node.asks()
-                .whenCurrentAsksComplete()
-                .orTimeout(PENDING_ASKS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        return NodeThreads.of(node.system())
+                .orTimeout(node.asks().whenCurrentAsksComplete(), PENDING_ASKS_TIMEOUT)
                 .handle((all, failure) -> Done.done());
     }
 

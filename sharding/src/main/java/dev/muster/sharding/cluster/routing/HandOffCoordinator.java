@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
@@ -15,7 +16,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ final class HandOffCoordinator {
     static final Duration ROUND_TIMEOUT = ShardingNode.HAND_OFF_PREPARE_TIMEOUT.plusSeconds(1);
 
     private final String typeName;
-    private final Executor executor;
+    private final Executor afterRoundTimeout;
     private final BiConsumer<String, PrepareHandOff> sendToOwner;
     private long round;
     private @Nullable Round currentRound;
@@ -65,9 +65,10 @@ final class HandOffCoordinator {
      * @param executor runs the round timeouts
      * @param sendToOwner sends a request to the owner at an address, if that node is a member
      */
-    HandOffCoordinator(String typeName, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
+    HandOffCoordinator(
+            String typeName, NodeThreads threads, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
         this.typeName = typeName;
-        this.executor = executor;
+        this.afterRoundTimeout = threads.delayed(ROUND_TIMEOUT, executor);
         this.sendToOwner = sendToOwner;
     }
 
@@ -87,8 +88,7 @@ final class HandOffCoordinator {
                 address,
                 new PrepareHandOff(
                         typeName, shards.stream().map(ShardId::number).toList(), started.number)));
-        CompletableFuture.delayedExecutor(ROUND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, executor)
-                .execute(() -> finishRound(started));
+        afterRoundTimeout.execute(() -> finishRound(started));
         return started.done;
     }
 

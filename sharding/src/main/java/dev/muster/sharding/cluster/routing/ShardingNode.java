@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
@@ -180,6 +181,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     HandOffCoordinator createHandOffCoordinator(String typeName) {
         HandOffCoordinator created = new HandOffCoordinator(
                 typeName,
+                NodeThreads.of(system),
                 transport.executor(),
                 (address, request) -> memberAt(address)
                         .ifPresent(owner -> controlActorOf(owner).tell(request, controlActor)));

@@ -3,7 +3,10 @@ package dev.muster.sharding.core.entity;
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
@@ -54,11 +57,14 @@ public final class RepairCommand {
 
     /** Blocks until the command has ended. If the entity has not started it within the timeout, it never will. */
     public Result await(Duration timeout) {
-        Result ended = result.thenApply(outcome -> outcome)
-                .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .join();
-        if (ended != null) {
-            return ended;
+        try {
+            return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException failed) {
+            throw new CompletionException(failed.getCause());
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (TimeoutException late) {
+            // The command is withdrawn below, unless the entity has started it.
         }
         if (tryClaim()) {
             refuse("the entity is busy or cannot start; try again");

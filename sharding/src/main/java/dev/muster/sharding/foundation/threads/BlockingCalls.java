@@ -1,15 +1,13 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Overloaded;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +19,6 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     /** The limit on running and queued calls together. */
     static final int MAX_CALLS = 10_000;
 
-    private static final int FIRST_JDK_WITH_VIRTUAL_THREADS = 21;
-
     private final String typeName;
     private final ThreadFactory threadFactory;
 
@@ -33,44 +29,12 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
     private volatile boolean isStopped;
 
-    BlockingCalls(String typeName, int platformThreads, ClassLoader classLoader) {
-        boolean isVirtual = Runtime.version().feature() >= FIRST_JDK_WITH_VIRTUAL_THREADS;
-        ThreadFactory baseFactory = isVirtual ? virtualThreadFactory() : BlockingCalls::newPlatformThread;
-        AtomicInteger numbers = new AtomicInteger();
+    BlockingCalls(String typeName, int platformThreads, NodeThreads threads) {
         this.typeName = typeName;
-        this.threadFactory = work -> {
-            Thread thread = baseFactory.newThread(work);
-            thread.setName("muster-blocking-" + typeName + "-" + numbers.incrementAndGet());
-            thread.setDaemon(true);
-            thread.setContextClassLoader(classLoader);
-            return thread;
-        };
-        this.pool = isVirtual ? null : newBoundedPool(platformThreads, threadFactory);
-    }
-
-    /** A pooled thread would keep the thread-locals that it inherited, such as a tenant, for other entities' calls. */
-    private static Thread newPlatformThread(Runnable work) {
-        return new Thread(null, work, "", 0, /* inheritThreadLocals= */ false);
-    }
-
-    private static ThreadFactory virtualThreadFactory() {
-        try {
-            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            Class<?> builderType = Class.forName("java.lang.Thread$Builder");
-            builderType
-                    .getMethod("inheritInheritableThreadLocals", boolean.class)
-                    .invoke(builder, false);
-            return (ThreadFactory) builderType.getMethod("factory").invoke(builder);
-        } catch (ReflectiveOperationException missing) {
-            throw new LinkageError("JDK " + Runtime.version() + " lacks virtual threads", missing);
-        }
-    }
-
-    private static ThreadPoolExecutor newBoundedPool(int size, ThreadFactory threads) {
-        ThreadPoolExecutor pool =
-                new ThreadPoolExecutor(size, size, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
+        this.threadFactory = threads.isolated("muster-blocking-" + typeName);
+        this.pool = NodeThreads.HAS_VIRTUAL_THREADS
+                ? null
+                : threads.newFixedPool(threadFactory, platformThreads, MAX_CALLS);
     }
 
     /**

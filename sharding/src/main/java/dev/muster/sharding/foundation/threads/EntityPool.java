@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -43,7 +44,7 @@ final class EntityPool implements Executor {
     private final Queue<ThreadProgress> threads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger threadNumbers = new AtomicInteger();
     private final String name;
-    private final ClassLoader classLoader;
+    private final NodeThreads owner;
     private final Executor afterShutdown;
 
     /** Limits the subtasks of one stream to half of the largest tier. */
@@ -63,11 +64,11 @@ final class EntityPool implements Executor {
             String name,
             int minThreads,
             int maxThreads,
-            ClassLoader classLoader,
+            NodeThreads owner,
             Thread.UncaughtExceptionHandler exceptionHandler,
             Executor afterShutdown) {
         this.name = name;
-        this.classLoader = classLoader;
+        this.owner = owner;
         this.afterShutdown = afterShutdown;
         this.streamParallelism = Math.max(1, Math.min(minThreads, maxThreads / 2 / MAX_SUBTASKS_PER_THREAD));
         for (int size = minThreads; size < maxThreads; size *= GROWTH_FACTOR) {
@@ -168,16 +169,17 @@ final class EntityPool implements Executor {
             super(pool);
             this.tier = tier;
             setName(name + "-" + threadNumbers.incrementAndGet());
-            setContextClassLoader(classLoader);
+            setContextClassLoader(owner.classLoader());
         }
 
         @Override
+        @SuppressWarnings("DoNotCall") // The inherited body is meant to run on this thread.
         public void run() {
             ThreadProgress progress = new ThreadProgress(EntityPool.this, tier);
             progress.bindToCurrentThread();
             threads.add(progress);
             try {
-                super.run();
+                owner.runCounted(super::run);
             } finally {
                 threads.remove(progress);
             }

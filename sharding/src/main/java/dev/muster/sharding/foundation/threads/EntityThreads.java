@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.threads;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +38,7 @@ public final class EntityThreads implements Extension, EntityExecutor {
 
     private final BlockingLimits limits;
     private final int maxBlocked;
-    private final ClassLoader classLoader;
+    private final NodeThreads owner;
     private final EntityPool pool;
     private final BlockingLog log = new BlockingLog();
     private final LongAdder blockedHandlers = new LongAdder();
@@ -52,20 +53,19 @@ public final class EntityThreads implements Extension, EntityExecutor {
         this.limits = BlockingLimits.read(config);
         this.maxBlocked =
                 Math.max(minThreads, Math.max(limits.maxHandlers(), DefaultDispatcherSize.maxThreads(config)));
-        this.classLoader = system.dynamicAccess().classLoader();
+        this.owner = NodeThreads.of(system);
         this.pool = new EntityPool(
                 system.name() + "-muster-entity",
                 minThreads,
                 maxBlocked,
-                classLoader,
+                owner,
                 (thread, thrown) -> LOG.error("A task failed on thread [{}]", thread.getName(), thrown),
                 system.dispatcher());
         system.dispatchers()
                 .registerConfigurator(DISPATCHER, new PoolDispatcher(DISPATCHER, system.dispatchers(), pool));
         system.registerOnTermination(() -> isStopped = true);
-        Thread watchdog = new Thread(this::runWatchdog, system.name() + "-muster-entity-watchdog");
-        watchdog.setDaemon(true);
-        watchdog.start();
+        owner.newThread(system.name() + "-muster-entity-watchdog", this::runWatchdog)
+                .start();
     }
 
     public static EntityThreads of(ClassicActorSystemProvider system) {
@@ -80,8 +80,7 @@ public final class EntityThreads implements Extension, EntityExecutor {
 
     @Override
     public BlockingCalls blockingCalls(String typeName) {
-        return blockingCalls.computeIfAbsent(
-                typeName, name -> new BlockingCalls(name, limits.callThreads(), classLoader));
+        return blockingCalls.computeIfAbsent(typeName, name -> new BlockingCalls(name, limits.callThreads(), owner));
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -7,6 +9,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.Extension;
 
 /**
  * The clocks, the randomness and the waiting that entities depend on. A node uses those of the JVM. The test kits
@@ -16,7 +19,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 public interface Platform {
     /** Returns the platform of an actor system. A simulated system's scheduler is also its platform. */
     static Platform of(ClassicActorSystemProvider system) {
-        return system.classicSystem().scheduler() instanceof Platform simulated ? simulated : Real.INSTANCE;
+        return system.classicSystem().scheduler() instanceof Platform simulated ? simulated : Real.ID.get(system);
     }
 
     long nanoTime();
@@ -48,11 +51,15 @@ public interface Platform {
      */
     long beforeBlocking(Future<?> future, long timeoutNanos);
 
-    /** Delegates to the JVM. */
-    enum Real implements Platform {
-        INSTANCE;
+    /** Uses the clocks of the JVM and the timer of a node. */
+    final class Real implements Platform, Extension {
+        private static final PerSystemExtensionId<Real> ID = new PerSystemExtensionId<>(Real::new);
 
-        private static final CoarseTimeouts TIMEOUTS = new CoarseTimeouts();
+        private final CoarseTimeouts timeouts;
+
+        private Real(ClassicActorSystemProvider system) {
+            this.timeouts = new CoarseTimeouts(NodeThreads.of(system));
+        }
 
         @Override
         public long nanoTime() {
@@ -81,7 +88,7 @@ public interface Platform {
 
         @Override
         public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
-            TIMEOUTS.add(future, timeout);
+            timeouts.add(future, timeout);
             return future;
         }
 

@@ -1,11 +1,11 @@
 package dev.muster.sharding.foundation.threads;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -29,17 +29,17 @@ public final class SubscriberThreads implements Extension {
     private volatile boolean isStopped;
 
     private SubscriberThreads(ExtendedActorSystem system) {
+        NodeThreads owner = NodeThreads.of(system);
         this.pool = new EntityPool(
                 system.name() + "-muster-subscriber",
                 Math.max(4, Runtime.getRuntime().availableProcessors()),
                 MAX_THREADS,
-                system.dynamicAccess().classLoader(),
+                owner,
                 (thread, thrown) -> LOG.error("A task failed on thread [{}]", thread.getName(), thrown),
-                ForkJoinPool.commonPool());
+                owner.newElasticPool(owner.named(system.name() + "-muster-subscriber-end"), MAX_THREADS));
         CompletionStage<?> unused = system.getWhenTerminated().whenComplete((done, failure) -> isStopped = true);
-        Thread watchdog = new Thread(this::runWatchdog, system.name() + "-muster-subscriber-watchdog");
-        watchdog.setDaemon(true);
-        watchdog.start();
+        owner.newThread(system.name() + "-muster-subscriber-watchdog", this::runWatchdog)
+                .start();
     }
 
     /** Returns the node's pool, and starts it on first use. */

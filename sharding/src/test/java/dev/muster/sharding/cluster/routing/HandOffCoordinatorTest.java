@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.Test;
 
 class HandOffCoordinatorTest {
     private final NavigableMap<String, PrepareHandOff> asked = new TreeMap<>();
-    private final HandOffCoordinator handOffs = new HandOffCoordinator("T", Runnable::run, asked::put);
+    private final HandOffCoordinator handOffs =
+            new HandOffCoordinator("T", NodeThreads.standalone("test"), Runnable::run, asked::put);
     private final CompletableFuture<Collection<ShardId>> result = handOffs.prepare(
                     Map.of("a:1", new TreeSet<>(shards(1, 2)), "b:1", new TreeSet<>(shards(3))))
             .toCompletableFuture();

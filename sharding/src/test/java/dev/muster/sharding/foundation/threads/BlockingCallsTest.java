@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Barrier;
 import dev.muster.sharding.Overloaded;
 import java.time.Duration;
@@ -18,8 +19,7 @@ class BlockingCallsTest {
     private static final InheritableThreadLocal<String> TENANT = new InheritableThreadLocal<>();
 
     private final Barrier database = new Barrier();
-    private final BlockingCalls calls =
-            new BlockingCalls("Report", 2, getClass().getClassLoader());
+    private final BlockingCalls calls = new BlockingCalls("Report", 2, NodeThreads.standalone("test"));
 
     @AfterEach
     void stop() {

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Barrier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ class BlockingDetectorTest {
 
     private final Barrier database = new Barrier();
     private final EntityPool pool =
-            new EntityPool("test", 1, 1, getClass().getClassLoader(), (thread, thrown) -> {}, Runnable::run);
+            new EntityPool("test", 1, 1, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
     private final List<ThreadProgress> reported = new ArrayList<>();
     private final BlockingDetector detector = new BlockingDetector(reported::add);
 
@@ -74,7 +75,7 @@ class BlockingDetectorTest {
     @Test
     void an_idle_thread_is_not_blocked_beside_one_that_is() {
         EntityPool other =
-                new EntityPool("idle", 1, 1, getClass().getClassLoader(), (thread, thrown) -> {}, Runnable::run);
+                new EntityPool("idle", 1, 1, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
         try {
             other.execute(() -> {});
             await().until(() -> other.threads().stream().anyMatch(ThreadProgress::isIdle));

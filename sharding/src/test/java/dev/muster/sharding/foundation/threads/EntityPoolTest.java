@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.threads;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Barrier;
 import java.time.Duration;
 import java.util.Collections;
@@ -26,7 +27,7 @@ class EntityPoolTest {
     private final Barrier database = new Barrier();
     private final Queue<Throwable> uncaught = new ConcurrentLinkedQueue<>();
     private final EntityPool pool = new EntityPool(
-            "test", 2, 20, getClass().getClassLoader(), (thread, thrown) -> uncaught.add(thrown), Runnable::run);
+            "test", 2, 20, NodeThreads.standalone("test"), (thread, thrown) -> uncaught.add(thrown), Runnable::run);
 
     @AfterEach
     void stop() {
@@ -65,7 +66,7 @@ class EntityPoolTest {
     @CsvSource({"8, 0", "8, 1", "8, 2", "8, 3", "64, 0", "64, 1"})
     void a_parallel_stream_leaves_half_of_the_largest_tier_free(int minThreads, int tier) {
         EntityPool grown = new EntityPool(
-                "grown", minThreads, 256, getClass().getClassLoader(), (thread, thrown) -> {}, Runnable::run);
+                "grown", minThreads, 256, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
         for (int i = 0; i < tier; i++) {
             grown.adjustTier(Collections.nCopies(256, new ThreadProgress(grown, i)));
         }

@@ -1,0 +1,46 @@
+package dev.muster.membership.threads;
+
+import java.time.Duration;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** Gives each task an idle thread or else a new one, and queues tasks only once it has reached its maximum size. */
+final class ElasticPool extends ThreadPoolExecutor {
+    /** Accepts a task only if an idle thread takes it, because the pool grows only when its queue refuses a task. */
+    @SuppressWarnings("serial") // Never serialized.
+    private static final class HandOffQueue extends LinkedTransferQueue<Runnable> {
+        @Override
+        public boolean offer(Runnable task) {
+            return tryTransfer(task);
+        }
+
+        void enqueue(Runnable task) {
+            super.offer(task);
+        }
+    }
+
+    ElasticPool(ThreadFactory factory, int maxThreads, Duration idleTimeout) {
+        super(
+                0,
+                maxThreads,
+                idleTimeout.toNanos(),
+                TimeUnit.NANOSECONDS,
+                new HandOffQueue(),
+                factory,
+                ElasticPool::enqueue);
+    }
+
+    private static void enqueue(Runnable task, ThreadPoolExecutor pool) {
+        if (pool.isShutdown()) {
+            throw new RejectedExecutionException("The thread pool has been shut down");
+        }
+        ((HandOffQueue) pool.getQueue()).enqueue(task);
+        // The last thread may have ended since the pool was found to be full.
+        if ((pool.getPoolSize() == 0 || pool.isShutdown()) && pool.remove(task)) {
+            pool.execute(task);
+        }
+    }
+}
