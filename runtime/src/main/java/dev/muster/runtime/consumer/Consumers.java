@@ -11,9 +11,9 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.Forwarder;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +27,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BinaryOperator;
-import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,8 +59,7 @@ public final class Consumers {
     /** Empty until {@link #attach} is called. */
     private volatile Map<String, AttachedConsumer<?>> consumersByName = Map.of();
 
-    private volatile InstantSource wallClock = InstantSource.system();
-    private volatile LongSupplier nanoClock = System::nanoTime;
+    private volatile Platform platform = Platform.Real.INSTANCE;
 
     private record TimestampedReport(ConsumerShare.StatusReport statusReport, long atNanos) {}
 
@@ -101,8 +99,7 @@ public final class Consumers {
     void attach(ConsumerHost host) {
         Map<String, AttachedConsumer<?>> byName = new LinkedHashMap<>();
         definitions.forEach(definition -> byName.put(definition.name(), new AttachedConsumer<>(definition, host)));
-        wallClock = host.platform()::now;
-        nanoClock = host.platform()::nanoTime;
+        platform = host.platform();
         consumersByName = byName;
     }
 
@@ -197,7 +194,7 @@ public final class Consumers {
     }
 
     Instant now() {
-        return wallClock.instant();
+        return platform.now();
     }
 
     long nextAttemptId() {
@@ -224,7 +221,7 @@ public final class Consumers {
     }
 
     void onShareReport(String shareId, ConsumerShare.StatusReport statusReport) {
-        reports.put(shareId, new TimestampedReport(statusReport, nanoClock.getAsLong()));
+        reports.put(shareId, new TimestampedReport(statusReport, platform.nanoTime()));
     }
 
     /** Returns why a share is stalled, if it is on this node and has reported a failure. */
@@ -240,7 +237,7 @@ public final class Consumers {
 
     /** Returns, for each consumer, how long the oldest unhandled event of its shares on this node has been waiting. */
     public SortedMap<String, Double> lagSecondsByConsumer() {
-        Instant now = wallClock.instant();
+        Instant now = platform.now();
         return aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
     }
 
@@ -281,7 +278,7 @@ public final class Consumers {
     }
 
     private boolean isCurrent(TimestampedReport report) {
-        return nanoClock.getAsLong() - report.atNanos() < REPORT_EXPIRY.toNanos();
+        return platform.nanoTime() - report.atNanos() < REPORT_EXPIRY.toNanos();
     }
 
     private SortedMap<String, Double> aggregateReports(

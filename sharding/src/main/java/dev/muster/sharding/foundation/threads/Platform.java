@@ -53,12 +53,16 @@ public interface Platform {
 
     /** Uses the clocks of the JVM and the timer of a node. */
     final class Real implements Platform, Extension {
-        private static final PerSystemExtensionId<Real> ID = new PerSystemExtensionId<>(Real::new);
+        /** The platform of code that has no running node. It has a thread only while timeouts are in use. */
+        public static final Real INSTANCE = new Real(NodeThreads.standalone("muster-platform"));
+
+        private static final PerSystemExtensionId<Real> ID =
+                new PerSystemExtensionId<>(system -> new Real(NodeThreads.of(system)));
 
         private final CoarseTimeouts timeouts;
 
-        private Real(ClassicActorSystemProvider system) {
-            this.timeouts = new CoarseTimeouts(NodeThreads.of(system));
+        private Real(NodeThreads threads) {
+            this.timeouts = new CoarseTimeouts(threads);
         }
 
         @Override
