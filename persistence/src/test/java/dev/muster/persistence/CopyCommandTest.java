@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.copy.CopyCommand;
 import dev.muster.persistence.postgresql.PostgresqlStore;
 import dev.muster.persistence.postgresql.TestPostgresql;
@@ -16,9 +17,9 @@ import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteStore;
 import dev.muster.persistence.sqlite.rescue.JournalCommand;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,13 +92,13 @@ class CopyCommandTest {
             clients.get(3).deleteTo(1);
             clients.get(0).write(6, List.of("last"));
 
-            Store store = SqliteStore.of(system);
+            DatabaseStore store = SqliteStore.of(system);
             SerializedValue value = SerializedValue.serialize(SerializationExtension.get(system), "value");
             SNAPSHOTS.forEach(id -> store.snapshots()
                     .save(new SnapshotMetadata(id, 2, 77), value, value)
                     .join());
             States states = store.states();
-            List<States.Fence> fences = STATES.stream()
+            List<StateFence> fences = STATES.stream()
                     .map(id -> states.acquireFence(id).join().fence())
                     .toList();
             states.write("Flag|set", fences.get(0), 1, value).join();
@@ -356,7 +357,7 @@ class CopyCommandTest {
     }
 
     /** Returns everything that a recovery would find. */
-    private static List<Object> contents(Store store, ActorSystem system) {
+    private static List<Object> contents(DatabaseStore store, ActorSystem system) {
         List<Object> contents = new ArrayList<>();
         for (String id : JOURNALS) {
             contents.add(store.journalOf(id).acquireFence(1).join());

@@ -1,6 +1,6 @@
 package dev.muster.persistence;
 
-import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.store.BookkeepingEntries;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /** Stands in for the sharding module's serializer, which writes both events and bookkeeping. */

@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.persistence.reading.StoreReader.IdPage;
 import dev.muster.persistence.reading.StoreReader.IdSource;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
 import dev.muster.persistence.store.SerializedValue;
-import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -61,12 +61,12 @@ public abstract class StoreReaderContract {
             "é".repeat(512));
 
     private ActorSystem system;
-    private Store store;
+    private DatabaseStore store;
     private String type;
 
     protected abstract Config config();
 
-    protected abstract Store storeOf(ActorSystem system);
+    protected abstract DatabaseStore storeOf(ActorSystem system);
 
     /** Returns whether the store lists ids in the order of their UTF-8 bytes. */
     protected boolean isSorted() {
@@ -162,7 +162,7 @@ public abstract class StoreReaderContract {
     @Test
     void reading_takes_no_fence() {
         EntityJournal journal = append(id("a"), 1);
-        States.Fence fence = store.states().acquireFence(id("a")).join().fence();
+        StateFence fence = store.states().acquireFence(id("a")).join().fence();
 
         replay(id("a"), 1, 1);
         read(reader -> List.of(reader.readState(id("a")), reader.readHighestSequenceNr(id("a"))));
@@ -468,7 +468,7 @@ public abstract class StoreReaderContract {
     }
 
     private void write(String persistenceId, SerializedValue state) {
-        States.Fence fence = store.states().acquireFence(persistenceId).join().fence();
+        StateFence fence = store.states().acquireFence(persistenceId).join().fence();
         store.states().write(persistenceId, fence, fence.revision() + 1, state).join();
     }
 

@@ -3,7 +3,6 @@ package dev.muster.runtime;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.address.HostName;
-import dev.muster.persistence.store.Store;
 import dev.muster.sharding.cluster.placement.HostRoles;
 import dev.muster.sharding.cluster.placement.PlacementHost;
 import java.nio.file.Path;

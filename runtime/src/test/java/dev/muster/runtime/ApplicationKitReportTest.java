@@ -182,14 +182,14 @@ class ApplicationKitReportTest {
 The run below needs 1 of the seed's 2 faults.
 
       0.000 s  test -> Account [a]: Deposit[cents=100]
-      0.005 s  Account [a] stores Changed[cents=100]
-      0.005 s  FAULT at Account [a]: node 1 crashes after its write has committed
-      3.446 s  node 1 restarts
-      4.447 s  test -> Account [a]: Deposit[cents=100]
+      0.003 s  Account [a] stores Changed[cents=100]
+      0.003 s  FAULT at Account [a]: node 1 crashes after its write has committed
+      3.444 s  node 1 restarts
+      4.445 s  test -> Account [a]: Deposit[cents=100]
       4.452 s  Account [a] stores Changed[cents=100]
-      4.454 s  test <- Account [a]: 200
+      4.453 s  test <- Account [a]: 200
       4.454 s  test -> Account [a]: GetBalance[]
-      4.455 s  test <- Account [a]: 200
+      4.454 s  test <- Account [a]: 200
 """);
     }
 }

@@ -3,14 +3,15 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.store.Store;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.OverdueMessages;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import java.nio.file.Path;
@@ -115,13 +116,12 @@ class ForeignDataTest {
             store(node, "both", "event");
             assertRefused(node, "both", "snapshot");
 
-            var states = TypeStorage.durableStateStore(node.system().classicSystem());
-            states.getObject("Safe|a").toCompletableFuture().join();
-            states.upsertObject("Safe|a", 1, "state", "").toCompletableFuture().join();
+            Store states = SystemStore.of(node.system()).store();
+            states.writeState("Safe|a", states.acquireState("Safe|a").join().fence(), 1, "state")
+                    .join();
             assertThatThrownBy(() -> node.entity(Safe.class, "a").await(new Safe.Put()))
                     .hasMessageContaining("same persistence id");
-            assertThat(states.getObject("Safe|a").toCompletableFuture().join().value())
-                    .hasValue("state");
+            assertThat(states.acquireState("Safe|a").join().value()).hasValue("state");
             assertThat(OverdueMessages.of(node.system()).list(PATIENCE)).hasSize(4);
         }
     }

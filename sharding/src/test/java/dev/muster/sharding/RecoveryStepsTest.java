@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.JournalEntry;
+import dev.muster.membership.store.Snapshot;
+import dev.muster.membership.store.SnapshotRange;
 import dev.muster.sharding.SnapshotSchemaChangeTest.Purse;
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.JournalSetup;
+import dev.muster.sharding.core.journal.PluginValues;
+import dev.muster.sharding.core.journal.StoreSetup;
+import dev.muster.sharding.core.journal.StubStore;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
-import dev.muster.sharding.core.journal.WriterIds;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -24,7 +28,6 @@ import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.AfterAll;
@@ -32,12 +35,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs recoveries against scripted journal sessions, to control the order in which their results arrive. */
+/** Runs recoveries against scripted journals, to control the order in which their results arrive. */
 @Tag("real-time")
 class RecoveryStepsTest {
     private static final EntitySettings FORGETFUL =
             TestNode.PATIENT.withSnapshotEvery(1000).withKeptEvents(0);
-    private static final Queue<Supplier<JournalSession>> SESSIONS = new ConcurrentLinkedQueue<>();
+    private static final Queue<Supplier<ScriptedSession>> SESSIONS = new ConcurrentLinkedQueue<>();
 
     private static ActorTestKit kit;
     private static Object storedEvent;
@@ -50,7 +53,7 @@ class RecoveryStepsTest {
                 Behaviors.empty(),
                 "muster",
                 BootstrapSetup.create(ConfigFactory.load("sharding-test"))
-                        .and(new JournalSetup(system -> id -> SESSIONS.remove().get()))));
+                        .and(new StoreSetup(system -> new ScriptedStore().toSystemStore()))));
         ScriptedSession writer = new ScriptedSession(LongStream.empty());
         SESSIONS.add(() -> writer);
         newHost().ask("p", new Purse.Add(1));
@@ -144,8 +147,38 @@ class RecoveryStepsTest {
         return new ReleaseHost<>(kit, new EntityType<>(Purse.class, Purse::new, FORGETFUL));
     }
 
+    /** Takes the snapshots from the journal that was opened last. */
+    private static final class ScriptedStore extends StubStore {
+        private volatile ScriptedSession latest;
+
+        @Override
+        public Journal openJournal(String persistenceId) {
+            latest = SESSIONS.remove().get();
+            return latest;
+        }
+
+        @Override
+        public CompletableFuture<Optional<Snapshot>> loadSnapshot(String snapshotId, SnapshotRange range) {
+            return CompletableFuture.completedFuture(latest.snapshots.stream()
+                    .filter(found -> found.metadata().persistenceId().equals(snapshotId))
+                    .findFirst()
+                    .map(found -> PluginValues.toSnapshot(found.metadata(), 0, found.snapshot())));
+        }
+
+        @Override
+        public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
+            latest.snapshots.add(PluginValues.toSelected(snapshot));
+            return latest.saved;
+        }
+
+        @Override
+        public CompletableFuture<?> deleteSnapshots(String snapshotId, SnapshotRange range) {
+            return CompletableFuture.completedFuture(true);
+        }
+    }
+
     /** Replays one event under each of the given numbers, and records what it is asked to change. */
-    private static final class ScriptedSession implements JournalSession {
+    private static final class ScriptedSession implements Journal {
         final List<SelectedSnapshot> snapshots = new CopyOnWriteArrayList<>();
         final List<Object> appended = new CopyOnWriteArrayList<>();
         final List<Long> deletedTo = new CopyOnWriteArrayList<>();
@@ -158,40 +191,39 @@ class RecoveryStepsTest {
         }
 
         @Override
-        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
-            return CompletableFuture.completedFuture(List.copyOf(snapshots));
+        public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+            throw new AssertionError("the fence is acquired with the replay");
         }
 
         @Override
-        public CompletableFuture<Long> replay(
-                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
+        public CompletableFuture<Optional<Contents>> beginRecovery(String otherSnapshotId) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+
+        @Override
+        public CompletableFuture<?> replay(long from, long to, long maxEntries, Consumer<JournalEntry> consumer) {
+            throw new AssertionError("the fence has not been acquired");
+        }
+
+        @Override
+        public CompletableFuture<Long> acquireFenceAndReplay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
             long highest = 0;
             for (long sequenceNr : sequenceNrs.toArray()) {
-                consumer.accept(WriterIds.toEntry(1, "Purse|p", sequenceNr, storedEvent));
+                consumer.accept(new JournalEntry(sequenceNr, storedEvent, 0, "writer"));
                 highest = sequenceNr;
             }
             return CompletableFuture.completedFuture(highest);
         }
 
         @Override
-        public CompletableFuture<?> append(long firstSequenceNr, List<?> payloads) {
-            return CompletableFuture.completedFuture(appended.addAll(payloads));
+        public CompletableFuture<?> append(List<JournalEntry> entries) {
+            return CompletableFuture.completedFuture(
+                    appended.addAll(entries.stream().map(JournalEntry::payload).toList()));
         }
 
         @Override
         public CompletableFuture<?> deleteTo(long sequenceNr) {
             return CompletableFuture.completedFuture(deletedTo.add(sequenceNr));
-        }
-
-        @Override
-        public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
-            snapshots.add(SelectedSnapshot.create(metadata, snapshot));
-            return saved;
-        }
-
-        @Override
-        public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
-            return CompletableFuture.completedFuture(true);
         }
 
         @Override

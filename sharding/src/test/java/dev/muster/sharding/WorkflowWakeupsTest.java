@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.journal.EntityJournals;
 import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -125,7 +125,7 @@ class WorkflowWakeupsTest {
     private static Map<String, Long> storedWakeups(Class<?> type) {
         Map<String, Long> wakeups = new ConcurrentHashMap<>();
         JournalSession journal =
-                EntityJournals.of(node.system()).open(WakeupScheduleActor.persistenceId(type.getSimpleName(), 0));
+                SystemStore.of(node.system()).openJournal(WakeupScheduleActor.persistenceId(type.getSimpleName(), 0));
         journal.replay(
                         1,
                         stored -> ((WakeupEntries) stored.payload())

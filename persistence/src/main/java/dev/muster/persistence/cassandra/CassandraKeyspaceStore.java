@@ -3,21 +3,22 @@ package dev.muster.persistence.cassandra;
 import dev.muster.membership.Witness;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /** The store in the Cassandra keyspace that {@code muster.persistence.cassandra.keyspace} names. */
-public final class CassandraKeyspaceStore implements Store {
+public final class CassandraKeyspaceStore extends DatabaseStore {
     private final ExtendedActorSystem system;
     private final CassandraEntityJournal.Services journalServices;
 
     private CassandraKeyspaceStore(ExtendedActorSystem system) {
+        super(system);
         this.system = system;
         this.journalServices = CassandraEntityJournal.Services.of(system);
     }

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.RevisionConflictException;
@@ -73,8 +74,8 @@ final class CassandraStates implements States {
                                 SerializedValue state = row == null
                                         ? SerializedValue.ABSENT
                                         : SerializedColumns.read(row, "serializer_id");
-                                return completedFuture(
-                                        new FencedState(new Fence(acquired.epoch(), 0, acquired.revision()), state));
+                                return completedFuture(new FencedState(
+                                        new StateFence(acquired.epoch(), 0, acquired.revision()), state));
                             });
                 });
     }
@@ -88,7 +89,7 @@ final class CassandraStates implements States {
     }
 
     @Override
-    public CompletableFuture<?> write(String persistenceId, Fence held, long revision, SerializedValue state) {
+    public CompletableFuture<?> write(String persistenceId, StateFence held, long revision, SerializedValue state) {
         return writeWithRetriesOrFail(
                 persistenceId, new Version(held.epoch(), revision), held.revision(), state, MAX_RETRIES);
     }

@@ -1,8 +1,8 @@
 package dev.muster.persistence.copy;
 
-import dev.muster.persistence.plugin.BookkeepingEntries;
 import dev.muster.persistence.postgresql.RowFormat;
 import dev.muster.persistence.sqlite.Tombstones;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;

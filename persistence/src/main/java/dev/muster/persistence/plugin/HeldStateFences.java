@@ -1,6 +1,6 @@
 package dev.muster.persistence.plugin;
 
-import dev.muster.persistence.store.States;
+import dev.muster.membership.store.StateFence;
 import java.util.Map;
 import java.util.WeakHashMap;
 
@@ -12,10 +12,10 @@ import java.util.WeakHashMap;
  * collected the fence is gone, so a further write is rejected until the state is read again.
  */
 final class HeldStateFences {
-    private final Map<String, States.Fence> fences = new WeakHashMap<>();
+    private final Map<String, StateFence> fences = new WeakHashMap<>();
 
     /** Records a newly acquired fence. If several readers acquire it, the highest epoch wins. */
-    synchronized void recordAcquired(String persistenceId, States.Fence acquired) {
+    synchronized void recordAcquired(String persistenceId, StateFence acquired) {
         if (fenceOf(persistenceId).epoch() < acquired.epoch()) {
             // Remove first, so that the weak map uses the caller's string as its key. A put alone would keep the old
             // string, which may belong to a previous activation of the entity and be garbage collected.
@@ -24,8 +24,8 @@ final class HeldStateFences {
         }
     }
 
-    synchronized States.Fence fenceOf(String persistenceId) {
-        return fences.getOrDefault(persistenceId, States.Fence.NONE);
+    synchronized StateFence fenceOf(String persistenceId) {
+        return fences.getOrDefault(persistenceId, StateFence.NONE);
     }
 
     /** Records that the store has acknowledged a revision. Does nothing if no fence is held. */

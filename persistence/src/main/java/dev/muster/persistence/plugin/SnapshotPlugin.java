@@ -1,8 +1,6 @@
 package dev.muster.persistence.plugin;
 
-import dev.muster.persistence.store.SerializedValue;
-import dev.muster.persistence.store.Snapshots;
-import dev.muster.persistence.store.Store;
+import dev.muster.membership.store.Store;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.ActorSystem;
@@ -10,34 +8,29 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /** The Pekko snapshot store on a {@link Store}. */
 public abstract class SnapshotPlugin extends SnapshotStore {
-    private final Serialization serialization =
-            SerializationExtension.get(context().system());
-    private final Snapshots snapshots;
+    private final Store store;
 
     protected SnapshotPlugin(Function<ActorSystem, Store> storeOf) {
-        this.snapshots = storeOf.apply(context().system()).snapshots();
+        this.store = storeOf.apply(context().system());
     }
 
     @Override
     public final Future<Optional<SelectedSnapshot>> doLoadAsync(
             String persistenceId, SnapshotSelectionCriteria criteria) {
-        return PluginFutures.toScala(snapshots.loadNewest(persistenceId, criteria));
+        return PluginFutures.toScala(store.loadSnapshot(persistenceId, PekkoValues.toRange(criteria))
+                .thenApply(found ->
+                        found.map(newest -> SelectedSnapshot.create(PekkoValues.metadataOf(newest), newest.state()))));
     }
 
     @Override
     @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public final Future<@Nullable Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
-        return PluginFutures.toScalaVoid(snapshots.save(
-                metadata,
-                SerializedValue.serialize(serialization, snapshot),
-                SerializedValue.serializeMetadata(serialization, metadata.metadata())));
+        return PluginFutures.toScalaVoid(store.saveSnapshot(PekkoValues.toSnapshot(metadata, snapshot)));
     }
 
     /** Deletes one snapshot. A timestamp of 0 matches any. */
@@ -54,6 +47,6 @@ public abstract class SnapshotPlugin extends SnapshotStore {
     @Override
     @SuppressWarnings("NullAway") // Void is always null, but Pekko's signature is not annotated.
     public final Future<@Nullable Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
-        return PluginFutures.toScalaVoid(snapshots.delete(persistenceId, criteria));
+        return PluginFutures.toScalaVoid(store.deleteSnapshots(persistenceId, PekkoValues.toRange(criteria)));
     }
 }

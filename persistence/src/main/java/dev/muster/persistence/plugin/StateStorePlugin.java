@@ -1,21 +1,13 @@
 package dev.muster.persistence.plugin;
 
-import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.store.SerializedValue;
-import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
-import java.util.Optional;
+import dev.muster.membership.store.Store;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
-import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.SerializationExtension;
+import org.jspecify.annotations.Nullable;
 import scala.concurrent.Future;
 
 /**
@@ -27,20 +19,11 @@ import scala.concurrent.Future;
  * dropped, because the stores do not support queries by tag.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
-    private final Serialization serialization;
-    private final JournalMetrics metrics;
-    private final LostWriteRegistry lostWrites;
-
-    private final States states;
-    private final Executor dispatcher;
+    private final Store store;
     private final HeldStateFences heldFences = new HeldStateFences();
 
-    protected StateStorePlugin(ExtendedActorSystem system, Store store) {
-        this.serialization = SerializationExtension.get(system);
-        this.metrics = JournalMetrics.of(system);
-        this.lostWrites = LostWriteRegistry.of(system);
-        this.states = store.states();
-        this.dispatcher = system.dispatcher();
+    protected StateStorePlugin(Store store) {
+        this.store = store;
     }
 
     @Override
@@ -55,50 +38,32 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
     }
 
     private CompletableFuture<GetObjectResult<Object>> recover(String persistenceId) {
-        return lostWrites
-                .recoverIfIntact(persistenceId, () -> states.acquireFence(persistenceId))
-                .thenApplyAsync(
-                        fenced -> {
-                            heldFences.recordAcquired(persistenceId, fenced.fence());
-                            return new GetObjectResult<>(
-                                    Optional.ofNullable(fenced.state().deserialize(serialization)),
-                                    fenced.fence().revision());
-                        },
-                        dispatcher);
+        return store.acquireState(persistenceId).thenApply(acquired -> {
+            heldFences.recordAcquired(persistenceId, acquired.fence());
+            return new GetObjectResult<>(acquired.value(), acquired.revision());
+        });
     }
 
-    private CompletableFuture<?> write(String persistenceId, long revision, SerializedValue state) {
-        return states.write(persistenceId, heldFences.fenceOf(persistenceId), revision, state)
-                .thenRun(() -> heldFences.recordAcknowledgedRevision(persistenceId, revision));
+    /** Replaces the state, or deletes it if {@code state} is null. */
+    private CompletableFuture<Done> write(String persistenceId, long revision, @Nullable Object state) {
+        return store.writeState(persistenceId, heldFences.fenceOf(persistenceId), revision, state)
+                .thenApply(stored -> {
+                    heldFences.recordAcknowledgedRevision(persistenceId, revision);
+                    return Done.getInstance();
+                });
+    }
+
+    /** Fails for a null state, which the store would take for a deletion. */
+    private CompletableFuture<Done> upsert(String persistenceId, long revision, @Nullable Object state) {
+        return state == null
+                ? CompletableFuture.failedFuture(
+                        new IllegalArgumentException("the state of [" + persistenceId + "] must not be null"))
+                : write(persistenceId, revision, state);
     }
 
     /** Deletes the state regardless of its stored revision. */
-    private CompletableFuture<?> delete(String persistenceId) {
-        return states.readRevision(persistenceId)
-                .thenCompose(revision -> write(persistenceId, revision + 1, SerializedValue.ABSENT));
-    }
-
-    private CompletableFuture<Done> upsert(String persistenceId, long revision, Object state) {
-        SerializedValue serialized;
-        try {
-            serialized = SerializedValue.serialize(serialization, state);
-        } catch (Exception unserializable) { // Any exception from a user's serializer rejects only this write.
-            metrics.countRejected();
-            return CompletableFuture.failedFuture(unserializable);
-        }
-        return recordMetrics(write(persistenceId, revision, serialized));
-    }
-
-    private CompletableFuture<Done> recordMetrics(CompletableFuture<?> write) {
-        return lostWrites.reportLossOnFailure(write).handle((stored, failure) -> {
-            if (failure == null) {
-                metrics.countWrittenState();
-                return Done.getInstance();
-            }
-            Throwable cause = PluginFutures.unwrap(failure);
-            metrics.countFailure(cause);
-            throw new CompletionException(cause);
-        });
+    private CompletableFuture<Done> delete(String persistenceId) {
+        return store.readStateRevision(persistenceId).thenCompose(revision -> write(persistenceId, revision + 1, null));
     }
 
     private final class JavaStateStore implements DurableStateUpdateStore<Object> {
@@ -115,12 +80,12 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         @Override
         @Deprecated
         public CompletionStage<Done> deleteObject(String persistenceId) {
-            return recordMetrics(delete(persistenceId));
+            return delete(persistenceId);
         }
 
         @Override
         public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
-            return recordMetrics(write(persistenceId, revision, SerializedValue.ABSENT));
+            return write(persistenceId, revision, null);
         }
     }
 
@@ -140,12 +105,12 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
         @Override
         @Deprecated
         public Future<Done> deleteObject(String persistenceId) {
-            return PluginFutures.toScala(recordMetrics(delete(persistenceId)));
+            return PluginFutures.toScala(delete(persistenceId));
         }
 
         @Override
         public Future<Done> deleteObject(String persistenceId, long revision) {
-            return PluginFutures.toScala(recordMetrics(write(persistenceId, revision, SerializedValue.ABSENT)));
+            return PluginFutures.toScala(write(persistenceId, revision, null));
         }
     }
 }

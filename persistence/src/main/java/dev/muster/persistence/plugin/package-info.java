@@ -1,5 +1,5 @@
 /**
- * The Pekko Persistence plugins, which work with any {@link dev.muster.persistence.store.Store}, and the tracking of
+ * The Pekko Persistence plugins, which work with any {@link dev.muster.membership.store.Store}, and the tracking of
  * fences and lost writes.
  */
 @NullMarked

@@ -1,10 +1,10 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.UnknownOutcomeException;
-import dev.muster.persistence.plugin.BookkeepingEntries;
 import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedEvent;
 import java.sql.ResultSet;
 import java.sql.SQLException;

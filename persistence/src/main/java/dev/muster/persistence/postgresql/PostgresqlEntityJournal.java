@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.membership.store.Journal.Contents;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;

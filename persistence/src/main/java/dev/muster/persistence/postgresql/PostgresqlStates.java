@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.RandomIds;
@@ -34,7 +35,7 @@ final class PostgresqlStates implements States {
 
     /** An acquired fence, with a null body if there is none or it was too large to come with the fence. */
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    private record Acquired(Fence fence, boolean hasBody, byte @Nullable [] body) {}
+    private record Acquired(StateFence fence, boolean hasBody, byte @Nullable [] body) {}
 
     private static final Operation<Claim, Acquired> ACQUIRE_FENCES = (session, batch) -> {
         Map<Long, Request<Claim, Acquired>> byOwner = new HashMap<>();
@@ -46,7 +47,8 @@ final class PostgresqlStates implements States {
                         Columns.longs(batch, Claim::owner),
                         MAX_INLINE_BYTES / batch.size()),
                 row -> {
-                    Fence fence = new Fence(row.getLong("epoch"), row.getLong("owner"), row.getLong("revision"));
+                    StateFence fence =
+                            new StateFence(row.getLong("epoch"), row.getLong("owner"), row.getLong("revision"));
                     Objects.requireNonNull(byOwner.get(fence.owner()))
                             .succeed(new Acquired(fence, row.getBoolean("has_body"), row.getBytes("body")));
                 });
@@ -80,7 +82,7 @@ final class PostgresqlStates implements States {
     }
 
     @Override
-    public CompletableFuture<?> write(String persistenceId, Fence held, long revision, SerializedValue state) {
+    public CompletableFuture<?> write(String persistenceId, StateFence held, long revision, SerializedValue state) {
         return StoreContext.failIfInvalid(() -> database.writes()
                 .submit(
                         WriteStates.INSTANCE,

@@ -7,11 +7,11 @@ import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -20,11 +20,12 @@ import org.apache.pekko.serialization.SerializationExtension;
  * The store in the PostgreSQL schema that {@code muster.persistence.postgresql} names, or that a
  * {@link PostgresqlSetup} leads to. ADR 41 describes the design.
  */
-public final class PostgresqlStore implements Store {
+public final class PostgresqlStore extends DatabaseStore {
 
     private final StoreContext context;
 
     private PostgresqlStore(ExtendedActorSystem system) {
+        super(system);
         PostgresqlSettings settings =
                 PostgresqlSettings.from(system.settings().config(), PostgresqlSetup.dataSourceOf(system));
         Database database = Database.open(settings, NodeThreads.of(system), JournalMetrics.of(system)::countUnclear);

@@ -1,6 +1,6 @@
 package dev.muster.persistence.postgresql;
 
-import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

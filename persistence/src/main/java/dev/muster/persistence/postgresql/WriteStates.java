@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.UnknownOutcomeException;
@@ -7,7 +8,6 @@ import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
-import dev.muster.persistence.store.States;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.BitSet;
@@ -24,7 +24,7 @@ enum WriteStates implements Operation<WriteStates.Write, Boolean> {
      * @param body empty to delete the state
      */
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-    record Write(String persistenceId, byte[] id, States.Fence fence, long revision, long writeId, byte[] body) {}
+    record Write(String persistenceId, byte[] id, StateFence fence, long revision, long writeId, byte[] body) {}
 
     @Override
     public void execute(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
@@ -60,7 +60,7 @@ enum WriteStates implements Operation<WriteStates.Write, Boolean> {
     /** Leaves the write undecided if nothing explains the rejection, which means that the row was locked. */
     private void decideRejected(Request<Write, Boolean> request, ResultSet row) throws SQLException {
         Write write = request.argument();
-        States.Fence held = write.fence();
+        StateFence held = write.fence();
         long storedRevision = row.getLong("revision");
         if (row.getLong("write_id") == write.writeId()) {
             request.succeed(true);

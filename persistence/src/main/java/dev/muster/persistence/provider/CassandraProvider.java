@@ -5,7 +5,7 @@ import dev.muster.persistence.cassandra.CassandraKeyspaceStore;
 import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.DriverSettings;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -54,7 +54,7 @@ public final class CassandraProvider implements StoreProvider {
     }
 
     @Override
-    public Store storeOf(ClassicActorSystemProvider system) {
+    public DatabaseStore storeOf(ClassicActorSystemProvider system) {
         return CassandraKeyspaceStore.of(system);
     }
 

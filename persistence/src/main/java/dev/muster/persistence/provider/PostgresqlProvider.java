@@ -7,7 +7,7 @@ import dev.muster.persistence.postgresql.PostgresqlStore;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -74,7 +74,7 @@ public final class PostgresqlProvider implements StoreProvider {
     }
 
     @Override
-    public Store storeOf(ClassicActorSystemProvider system) {
+    public DatabaseStore storeOf(ClassicActorSystemProvider system) {
         return PostgresqlStore.of(system);
     }
 

@@ -6,7 +6,7 @@ import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteStore;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -73,7 +73,7 @@ public final class SqliteProvider implements StoreProvider {
     }
 
     @Override
-    public Store storeOf(ClassicActorSystemProvider system) {
+    public DatabaseStore storeOf(ClassicActorSystemProvider system) {
         return SqliteStore.of(system);
     }
 

@@ -1,7 +1,7 @@
 package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -50,7 +50,7 @@ public interface StoreProvider {
     ServedStore serve(ClassicActorSystemProvider system, CheckedStore checked);
 
     /** Returns the store of an actor system, and opens it on first use. */
-    Store storeOf(ClassicActorSystemProvider system);
+    DatabaseStore storeOf(ClassicActorSystemProvider system);
 
     /**
      * Returns how many recoveries may call the store at once without the plugins' actors, or 0 if entities must use

@@ -2,9 +2,9 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.BookkeepingEntries;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedEvent;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;

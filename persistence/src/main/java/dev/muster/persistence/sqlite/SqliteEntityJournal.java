@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.store.Journal.Contents;
 import dev.muster.persistence.sqlite.EventTable.EventFence;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;

@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,7 @@ final class SqliteStates implements States {
     }
 
     @Override
-    public CompletableFuture<?> write(String persistenceId, Fence held, long revision, SerializedValue state) {
+    public CompletableFuture<?> write(String persistenceId, StateFence held, long revision, SerializedValue state) {
         StateTable.StateRow row = new StateTable.StateRow(persistenceId, revision, System.currentTimeMillis(), state);
         return file.write(db -> {
             StateTable.write(db, row, held.epoch(), held.revision());

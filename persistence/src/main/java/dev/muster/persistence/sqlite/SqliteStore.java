@@ -2,23 +2,24 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.Witness;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
-import dev.muster.persistence.store.Store;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /** The store in the SQLite file that {@code muster.persistence.sqlite.file} names. */
-public final class SqliteStore implements Store {
+public final class SqliteStore extends DatabaseStore {
     private final ExtendedActorSystem system;
     private final Serialization serialization;
     private final OpenJournalFile file;
 
     private SqliteStore(ExtendedActorSystem system) {
+        super(system);
         this.system = system;
         this.serialization = SerializationExtension.get(system);
         this.file = OpenJournalFile.open(system);

@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.plugin.LostWritesException;
@@ -32,7 +33,7 @@ final class StateTable {
                 RETURNING epoch, revision, serializer_id, serializer_manifest, payload""", persistenceId)) {
             row.next();
             return new States.FencedState(
-                    new States.Fence(row.getLong(1), 0, row.getLong(2)), SerializedValue.fromColumns(row, 3));
+                    new StateFence(row.getLong(1), 0, row.getLong(2)), SerializedValue.fromColumns(row, 3));
         }
     }
 

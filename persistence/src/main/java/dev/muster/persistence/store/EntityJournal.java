@@ -1,5 +1,7 @@
 package dev.muster.persistence.store;
 
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.Journal.Contents;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.UnknownOutcomeException;
 import java.util.List;
@@ -9,7 +11,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 
 /**
- * One writer's handle on the events of a persistence id. It remembers the fence that it has acquired and the highest
+ * The part of a {@link Journal} that differs between databases. It takes serialized events, and remembers the fence that it has acquired and the highest
  * sequence number that it has seen committed. Thread safe.
  *
  * <p>A write or a deletion fails with {@link FencedException} if another handle has acquired the fence since, and with
@@ -17,13 +19,6 @@ import org.apache.pekko.persistence.PersistentRepr;
  * fence can write only to an id whose fence nobody has acquired.
  */
 public interface EntityJournal {
-    /**
-     * What a recovery has to load after it has acquired the fence.
-     *
-     * @param mayHaveSnapshots false only if the entity certainly has none
-     */
-    record Contents(long highestSequenceNr, boolean mayHaveSnapshots) {}
-
     /**
      * Acquires the fence, which locks out every earlier writer, and returns the highest sequence number ever used.
      *

@@ -20,7 +20,7 @@ public final class OpenStores implements Extension {
     private static final String PROBE_ID = "muster:probe";
 
     private final ExtendedActorSystem system;
-    private final Map<Class<?>, Store> stores = new HashMap<>();
+    private final Map<Class<?>, DatabaseStore> stores = new HashMap<>();
 
     private OpenStores(ExtendedActorSystem system) {
         this.system = system;
@@ -31,8 +31,8 @@ public final class OpenStores implements Extension {
     }
 
     /** Returns the system's store of a kind, and opens it on first use. */
-    public synchronized <S extends Store> S getOrOpen(Class<S> kind, Function<ExtendedActorSystem, S> open) {
-        Store store = stores.get(kind);
+    public synchronized <S extends DatabaseStore> S getOrOpen(Class<S> kind, Function<ExtendedActorSystem, S> open) {
+        DatabaseStore store = stores.get(kind);
         if (store == null) {
             store = open.apply(system);
             try {

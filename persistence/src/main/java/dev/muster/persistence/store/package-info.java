@@ -1,5 +1,6 @@
 /**
- * The interface that the SQLite, PostgreSQL and Cassandra stores implement, and the serialized values that cross it.
+ * The base class of the SQLite, PostgreSQL and Cassandra stores, the operations that each of them implements, and the
+ * serialized values that those take.
  */
 @NullMarked
 package dev.muster.persistence.store;

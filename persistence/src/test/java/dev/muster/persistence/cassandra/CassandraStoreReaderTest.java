@@ -3,7 +3,7 @@ package dev.muster.persistence.cassandra;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.persistence.StoreReaderContract;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.time.Instant;
 import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
@@ -24,7 +24,7 @@ class CassandraStoreReaderTest extends StoreReaderContract {
     }
 
     @Override
-    protected Store storeOf(ActorSystem system) {
+    protected DatabaseStore storeOf(ActorSystem system) {
         return CassandraKeyspaceStore.of(system);
     }
 

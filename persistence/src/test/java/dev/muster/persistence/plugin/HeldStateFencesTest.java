@@ -3,7 +3,7 @@ package dev.muster.persistence.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.muster.persistence.store.States;
+import dev.muster.membership.store.StateFence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ class HeldStateFencesTest {
         List<String> living = new ArrayList<>();
         for (int i = 0; i < 100_000; i++) {
             String id = "Counter|" + i;
-            fences.recordAcquired(id, new States.Fence(i + 1, 0, 0));
+            fences.recordAcquired(id, new StateFence(i + 1, 0, 0));
             if (i % 10_000 == 0) {
                 living.add(id);
             }
@@ -38,9 +38,9 @@ class HeldStateFencesTest {
     @Test
     void the_latest_reader_keeps_its_epoch_when_the_previous_one_is_garbage_collected() {
         String second = "a".repeat(2);
-        fences.recordAcquired("a".repeat(2), new States.Fence(1, 0, 0));
-        fences.recordAcquired(second, new States.Fence(2, 0, 0));
-        fences.recordAcquired("a".repeat(2), new States.Fence(1, 0, 0));
+        fences.recordAcquired("a".repeat(2), new StateFence(1, 0, 0));
+        fences.recordAcquired(second, new StateFence(2, 0, 0));
+        fences.recordAcquired("a".repeat(2), new StateFence(1, 0, 0));
 
         System.gc();
 

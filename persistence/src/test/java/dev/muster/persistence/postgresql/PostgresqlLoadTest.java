@@ -8,11 +8,11 @@ import static dev.muster.persistence.postgresql.StoreClient.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.store.EntityJournal;
-import dev.muster.persistence.store.States;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ class PostgresqlLoadTest {
     @Test
     void a_locked_row_delays_only_its_entity() throws SQLException {
         List<EntityJournal> journals = node.ownAll(ids(50));
-        States.Fence state = node.ownState("S|0");
+        StateFence state = node.ownState("S|0");
         node.ownState("S|1");
         List<CompletableFuture<?>> blocked = new ArrayList<>();
 
@@ -104,7 +104,7 @@ class PostgresqlLoadTest {
     @Test
     void a_locked_table_piles_up_no_backends() throws SQLException {
         try (StoreClient impatient = new StoreClient(url, "timeout = 2s")) {
-            States.Fence fence = impatient.ownState("S|1");
+            StateFence fence = impatient.ownState("S|1");
             EntityJournal journal = impatient.own("A|1");
             try (Connection foreign = begin(url, "LOCK muster.event, muster.state")) {
                 CompletableFuture<?> read = impatient.store.states().readRevision("S|1");

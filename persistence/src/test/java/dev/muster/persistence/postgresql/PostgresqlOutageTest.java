@@ -8,13 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.store.EntityJournal;
-import dev.muster.persistence.store.States;
 import dev.muster.postgresql.PgBouncer;
 import dev.muster.postgresql.PostgresqlServer;
 import java.time.Duration;
@@ -130,7 +130,7 @@ class PostgresqlOutageTest {
         primary.execute("ALTER DATABASE postgres SET client_min_messages = error");
         PostgresqlServer standby = closeLater(primary.startStandby(true));
         StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
-        States.Fence fence = node.ownState("A|1");
+        StateFence fence = node.ownState("A|1");
         long revision = 0;
         while (sql(primary.url(), "SELECT count(*) FROM muster.writer") < 3) { // Until both writers have connected.
             get(node.writeState("A|1", fence, ++revision, "before"));

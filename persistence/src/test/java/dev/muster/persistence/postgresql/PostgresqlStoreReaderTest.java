@@ -2,7 +2,7 @@ package dev.muster.persistence.postgresql;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.StoreReaderContract;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
 
@@ -14,7 +14,7 @@ class PostgresqlStoreReaderTest extends StoreReaderContract {
     }
 
     @Override
-    protected Store storeOf(ActorSystem system) {
+    protected DatabaseStore storeOf(ActorSystem system) {
         return PostgresqlStore.of(system);
     }
 }

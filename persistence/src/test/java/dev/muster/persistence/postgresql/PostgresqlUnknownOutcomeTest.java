@@ -4,6 +4,7 @@ import static dev.muster.persistence.postgresql.StoreClient.failureOf;
 import static dev.muster.persistence.postgresql.StoreClient.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.postgresql.FaultyProxy.Fault;
@@ -116,7 +117,7 @@ class PostgresqlUnknownOutcomeTest {
     @ParameterizedTest
     @EnumSource(names = {"LOST_RESPONSE", "LATE_REQUEST"})
     void a_repeated_state_does_not_replace_a_later_one(Fault fault) {
-        States.Fence fence = node.ownState(id);
+        StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write = proxy.inject(fault, "write_states", () -> node.writeState(id, fence, 1, "a"));
         proxy.allowReconnect();
@@ -129,7 +130,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @Test
     void a_state_committed_before_a_takeover_is_acknowledged() {
-        States.Fence fence = node.ownState(id);
+        StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
                 proxy.inject(Fault.LOST_RESPONSE, "write_states", () -> node.writeState(id, fence, 1, "a"));
@@ -142,7 +143,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @Test
     void a_state_that_the_next_owner_has_replaced_has_an_unknown_outcome() {
-        States.Fence fence = node.ownState(id);
+        StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
                 proxy.inject(Fault.LOST_RESPONSE, "write_states", () -> node.writeState(id, fence, 1, "a"));
@@ -154,7 +155,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @Test
     void a_state_that_arrives_after_a_takeover_is_fenced() {
-        States.Fence fence = node.ownState(id);
+        StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
                 proxy.inject(Fault.LATE_REQUEST, "write_states", () -> node.writeState(id, fence, 1, "a"));
@@ -256,8 +257,8 @@ class PostgresqlUnknownOutcomeTest {
         CompletableFuture<States.FencedState> acquired = proxy.inject(
                 Fault.LATE_REQUEST, "fence_states", () -> node.store.states().acquireFence(id));
         proxy.allowReconnect();
-        States.Fence fence = get(acquired).fence();
-        States.Fence successor = rival.ownState(id);
+        StateFence fence = get(acquired).fence();
+        StateFence successor = rival.ownState(id);
         proxy.deliverLateRequest();
 
         assertThat(failureOf(node.writeState(id, fence, 1, "a"))).isInstanceOf(FencedException.class);

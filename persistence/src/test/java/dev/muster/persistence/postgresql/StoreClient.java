@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
@@ -14,7 +15,6 @@ import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
 import dev.muster.persistence.store.SerializedValue;
-import dev.muster.persistence.store.States;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -119,11 +119,11 @@ final class StoreClient implements AutoCloseable {
         return journals;
     }
 
-    States.Fence ownState(String id) {
+    StateFence ownState(String id) {
         return get(store.states().acquireFence(id)).fence();
     }
 
-    CompletableFuture<?> writeState(String id, States.Fence fence, long revision, String state) {
+    CompletableFuture<?> writeState(String id, StateFence fence, long revision, String state) {
         return store.states().write(id, fence, revision, serialize(state));
     }
 

@@ -2,7 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.store.BookkeepingEntries;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;

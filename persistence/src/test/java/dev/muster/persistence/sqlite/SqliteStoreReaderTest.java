@@ -2,7 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.StoreReaderContract;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import java.nio.file.Path;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +19,7 @@ class SqliteStoreReaderTest extends StoreReaderContract {
     }
 
     @Override
-    protected Store storeOf(ActorSystem system) {
+    protected DatabaseStore storeOf(ActorSystem system) {
         return SqliteStore.of(system);
     }
 }

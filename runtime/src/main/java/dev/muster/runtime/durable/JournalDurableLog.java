@@ -2,21 +2,17 @@ package dev.muster.runtime.durable;
 
 import dev.muster.crdt.durable.DurableLog;
 import dev.muster.membership.NodeLease;
-import java.util.ArrayList;
+import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
-import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.DeadLetterSuppression;
-import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Props;
-import org.apache.pekko.persistence.AbstractPersistentActor;
-import org.apache.pekko.persistence.DeleteMessagesFailure;
-import org.apache.pekko.persistence.DeleteMessagesSuccess;
 import org.jspecify.annotations.Nullable;
-import scala.Option;
 
 /**
  * Stores the log of durable keys as the events of a single persistence id. The log thereby gets the journal's fencing,
@@ -24,22 +20,10 @@ import scala.Option;
  * safe.
  */
 public final class JournalDurableLog implements DurableLog {
-    private final ExtendedActorSystem system;
+    private final ActorSystem system;
     private final String persistenceId;
     private final NodeLease lease;
-    private long openCount;
-    private @Nullable ActorRef actor;
-    private CompletableFuture<?> pendingCall = CompletableFuture.completedFuture(null);
-    /** Completes with the cause when the current actor has stopped. */
-    private CompletableFuture<Throwable> stopCause =
-            CompletableFuture.completedFuture(new IllegalStateException("the log is not open"));
-
-    private record ReadAll(CompletableFuture<List<byte[]>> done) implements DeadLetterSuppression {}
-
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Append(byte[] record, CompletableFuture<Void> done) {}
-
-    private record KeepLast(int records, CompletableFuture<Void> done) {}
+    private @Nullable Writer writer;
 
     /**
      * Creates the log of a cluster in the actor system's journal. The log opens only while the node has a lease, so a
@@ -47,7 +31,7 @@ public final class JournalDurableLog implements DurableLog {
      */
     public JournalDurableLog(ClassicActorSystemProvider system, NodeLease lease, String clusterName) {
         this.lease = lease;
-        this.system = (ExtendedActorSystem) system.classicSystem();
+        this.system = system.classicSystem();
         this.persistenceId = persistenceId(clusterName);
     }
 
@@ -56,121 +40,89 @@ public final class JournalDurableLog implements DurableLog {
         return "muster:durable-keys:" + clusterName;
     }
 
-    /** Starts a new actor on every call, because the journal fence is acquired only when an actor recovers. */
+    /** Starts a new session on every call, because the journal fence is acquired only by a recovery. */
     @Override
-    public synchronized CompletionStage<List<byte[]>> open() {
-        if (actor != null && !stopCause.isDone()) {
-            system.stop(actor);
-        }
-        return stopCause.thenCompose(cause -> lease.granted()).thenCompose(granted -> recover());
-    }
-
-    private synchronized CompletionStage<List<byte[]>> recover() {
-        if (!lease.isValid()) {
-            return CompletableFuture.failedFuture(
-                    new IllegalStateException("this node has no lease, because too few members can reach it"));
-        }
-        CompletableFuture<List<byte[]>> recovered = new CompletableFuture<>();
-        actor = system.systemActorOf(Props.create(LogActor.class, LogActor::new), "muster-durable-keys-" + ++openCount);
-        actor.tell(new ReadAll(recovered), ActorRef.noSender());
-        pendingCall = recovered;
-        stopCause = new CompletableFuture<>();
-        return recovered;
+    public CompletionStage<List<byte[]>> open() {
+        replaceWriter(null);
+        return lease.granted().thenCompose(granted -> {
+            if (!lease.isValid()) {
+                throw new IllegalStateException("this node has no lease, because too few members can reach it");
+            }
+            Writer opened = new Writer(SystemStore.of(system).openJournal(persistenceId));
+            replaceWriter(opened);
+            return opened.recover();
+        });
     }
 
     @Override
     public CompletionStage<Void> append(byte[] record) {
-        return sendCommand(done -> new Append(record, done));
+        return withWriter(current -> current.append(record));
     }
 
     @Override
     public CompletionStage<Void> keepLast(int records) {
-        return sendCommand(done -> new KeepLast(records, done));
+        return withWriter(current -> current.keepLast(records));
     }
 
-    private synchronized CompletionStage<Void> sendCommand(Function<CompletableFuture<Void>, Object> commandFactory) {
-        if (actor == null || stopCause.isDone()) {
-            return stopCause.thenCompose(CompletableFuture::failedFuture);
+    private synchronized void replaceWriter(@Nullable Writer next) {
+        if (writer != null) {
+            writer.session.close();
         }
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        pendingCall = done;
-        actor.tell(commandFactory.apply(done), ActorRef.noSender());
-        return done;
+        writer = next;
     }
 
-    private synchronized void onActorStopped(Throwable cause) {
-        pendingCall.completeExceptionally(cause);
-        stopCause.complete(cause);
+    private synchronized CompletionStage<Void> withWriter(Function<Writer, CompletableFuture<?>> operation) {
+        if (writer == null) {
+            return CompletableFuture.failedFuture(new IllegalStateException("the log is not open"));
+        }
+        Throwable failure = writer.failure;
+        return failure != null
+                ? CompletableFuture.failedFuture(failure)
+                : operation.apply(writer).thenAccept(done -> {});
     }
 
-    /**
-     * The persistent actor behind the log. It stops on the first failure, and the pending call then fails with that
-     * cause.
-     */
-    private final class LogActor extends AbstractPersistentActor {
-        private final List<byte[]> records = new ArrayList<>();
-        private CompletableFuture<Void> pendingDeletion = new CompletableFuture<>();
-        private Throwable failure = new IllegalStateException("the node is stopping");
+    /** One hold on the fence. It ends with the first failure, and later calls fail with the same cause. */
+    private final class Writer {
+        private final JournalSession session;
+        private volatile long lastSequenceNr;
+        private volatile @Nullable Throwable failure;
 
-        @Override
-        public String persistenceId() {
-            return persistenceId;
+        Writer(JournalSession session) {
+            this.session = session;
         }
 
-        @Override
-        public Receive createReceiveRecover() {
-            return receiveBuilder().match(byte[].class, records::add).build();
+        CompletableFuture<List<byte[]>> recover() {
+            Queue<byte[]> records = new ConcurrentLinkedQueue<>();
+            return closeOnFailure(session.loadSnapshot()
+                            .thenCompose(none -> session.replay(1, entry -> records.add((byte[]) entry.payload()))))
+                    .thenApply(highestSequenceNr -> {
+                        lastSequenceNr = highestSequenceNr;
+                        return List.copyOf(records);
+                    });
         }
 
-        @Override
-        public Receive createReceive() {
-            return receiveBuilder()
-                    .match(ReadAll.class, this::onReadAll)
-                    .match(Append.class, append -> persist(append.record, stored -> append.done.complete(null)))
-                    .match(KeepLast.class, this::onKeepLast)
-                    .match(DeleteMessagesSuccess.class, success -> pendingDeletion.complete(null))
-                    .match(DeleteMessagesFailure.class, deleteFailure -> stopWithFailure(deleteFailure.cause()))
-                    .build();
+        CompletableFuture<?> append(byte[] record) {
+            long sequenceNr = lastSequenceNr + 1;
+            lastSequenceNr = sequenceNr;
+            return closeOnFailure(session.append(sequenceNr, List.of(record)));
         }
 
-        private void onReadAll(ReadAll readAll) {
-            readAll.done.complete(List.copyOf(records));
-            records.clear();
+        CompletableFuture<?> keepLast(int records) {
+            return lastSequenceNr > records
+                    ? closeOnFailure(session.deleteTo(lastSequenceNr - records))
+                    : CompletableFuture.completedFuture(true);
         }
 
-        private void onKeepLast(KeepLast keep) {
-            pendingDeletion = keep.done;
-            if (lastSequenceNr() > keep.records) {
-                deleteMessages(lastSequenceNr() - keep.records);
-            } else {
-                pendingDeletion.complete(null);
-            }
-        }
-
-        @Override
-        public void onRecoveryFailure(Throwable cause, Option<Object> event) {
-            stopWithFailure(cause);
-        }
-
-        @Override
-        public void onPersistFailure(Throwable cause, Object event, long sequenceNr) {
-            stopWithFailure(cause);
-        }
-
-        @Override
-        public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
-            stopWithFailure(cause);
-        }
-
-        private void stopWithFailure(Throwable cause) {
-            failure = cause;
-            getContext().stop(getSelf());
-        }
-
-        @Override
-        public void postStop() throws Exception {
-            onActorStopped(failure);
-            super.postStop();
+        /** Completes on the dispatcher, so that the caller's callbacks do not hold up the store's threads. */
+        private <T> CompletableFuture<T> closeOnFailure(CompletableFuture<T> operation) {
+            return operation.whenCompleteAsync(
+                    (result, cause) -> {
+                        if (cause != null) {
+                            failure = cause;
+                            session.close();
+                        }
+                    },
+                    system.dispatcher());
         }
     }
 }

@@ -8,15 +8,19 @@ import dev.muster.persistence.provider.PostgresqlProvider;
 import dev.muster.persistence.provider.SqliteProvider;
 import dev.muster.persistence.provider.StoreDescription;
 import dev.muster.persistence.provider.StoreProvider;
-import dev.muster.persistence.store.Store;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
-import dev.muster.sharding.core.journal.JournalSetup;
+import dev.muster.sharding.core.journal.StoreLimits;
+import dev.muster.sharding.core.journal.StoreSetup;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.setup.Setup;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +68,7 @@ public final class NodeStore extends Setup {
     }
 
     /** Returns the store of a node's actor system, and opens it on first use. */
-    public static Store open(ClassicActorSystemProvider system) {
+    public static DatabaseStore open(ClassicActorSystemProvider system) {
         requireStore(system);
         return of(system).provider.storeOf(system);
     }
@@ -93,10 +97,8 @@ public final class NodeStore extends Setup {
 
     /** Returns the setup of an actor system that uses this store. */
     public ActorSystemSetup toSystemSetup(Config systemConfig) {
-        ActorSystemSetup setup = ActorSystemSetup.create(
-                BootstrapSetup.create(systemConfig),
-                this,
-                new JournalSetup(system -> StoreJournals.select(system, provider)));
+        ActorSystemSetup setup =
+                ActorSystemSetup.create(BootstrapSetup.create(systemConfig), this, new StoreSetup(this::connect));
         return dataSource == null ? setup : setup.withSetup(new PostgresqlSetup(dataSource));
     }
 
@@ -130,6 +132,30 @@ public final class NodeStore extends Setup {
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Uses the plugins if the store needs them, or if the application has changed what they do. */
+    private SystemStore connect(ExtendedActorSystem system) {
+        Config root = system.settings().config();
+        Config plugins = root.getConfig("muster.persistence." + provider.name());
+        Config snapshot = plugins.getConfig("snapshot")
+                .withFallback(root.getConfig("pekko.persistence.snapshot-store-plugin-fallback"));
+        Config journal =
+                plugins.getConfig("journal").withFallback(root.getConfig("pekko.persistence.journal-plugin-fallback"));
+        boolean isCustomized = plugins.hasPath("journal.event-adapter-bindings")
+                || snapshot.getBoolean("snapshot-is-optional")
+                || Stream.of("journal.class", "snapshot.class", "state.class")
+                        .anyMatch(key -> !plugins.getString(key).startsWith("dev.muster.persistence."));
+        int maxRecoveries = provider.maxDirectRecoveries(root);
+        if (isCustomized || maxRecoveries == 0) {
+            return SystemStore.onPlugins(system);
+        }
+        StoreLimits limits = new StoreLimits(
+                Math.min(maxRecoveries, StoreLimits.maxRecoveriesIn(root)),
+                journal.getDuration("circuit-breaker.call-timeout"),
+                snapshot.getDuration("circuit-breaker.call-timeout"),
+                journal.getDuration("recovery-event-timeout"));
+        return new SystemStore(provider.storeOf(system), limits, system);
     }
 
     private static boolean hasDriver(StoreProvider provider) {

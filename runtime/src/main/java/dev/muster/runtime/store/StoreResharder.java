@@ -13,7 +13,7 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.bridge.startup.ShardCountChange;
 import dev.muster.sharding.bridge.startup.ShardCountChange.TypeSummary;
 import dev.muster.sharding.bridge.startup.StartupRejectedException;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.apache.pekko.actor.ActorSystem;
  * cluster is stopped, and leaves the conversion to {@link ShardCountChange}.
  */
 public final class StoreResharder implements Resharder {
-    private final UnaryOperator<EntityJournals> journalDecorator;
+    private final UnaryOperator<SystemStore> storeDecorator;
 
     /** Called by {@link java.util.ServiceLoader}. */
     public StoreResharder() {
@@ -37,8 +37,8 @@ public final class StoreResharder implements Resharder {
     }
 
     /** Creates a resharder whose writes pass through a decorator, with which tests interrupt it. */
-    StoreResharder(UnaryOperator<EntityJournals> journalDecorator) {
-        this.journalDecorator = journalDecorator;
+    StoreResharder(UnaryOperator<SystemStore> storeDecorator) {
+        this.storeDecorator = storeDecorator;
     }
 
     @Override
@@ -73,7 +73,7 @@ public final class StoreResharder implements Resharder {
         ShardCountChange change = new ShardCountChange(
                 system,
                 () -> StoreReaders.openView(system),
-                journalDecorator.apply(EntityJournals.of(system)),
+                storeDecorator.apply(SystemStore.of(system)),
                 request.clusterName(),
                 request.unrecordedTypes(),
                 request.shards());

@@ -1,5 +1,6 @@
 package dev.muster.runtime.generator;
 
+import dev.muster.membership.store.InMemoryStore;
 import dev.muster.runtime.generator.Interpreter.Ledger;
 import dev.muster.runtime.generator.Interpreter.Mark;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
@@ -78,8 +79,7 @@ final class StoreWatcher {
             model.onErased(entity);
             return;
         }
-        for (StoredData.JournalEntry entry :
-                data.journal().tailMap(previous, false).values()) {
+        for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
             if (entry.payload() instanceof StoredEvent stored) {
                 Mark mark = (Mark) protocolOf(Journaled.class).decodeEvent(stored.event());
                 model.onCommit(model.attempt(mark.attempt()));
@@ -87,8 +87,7 @@ final class StoreWatcher {
                 entity.events.put(entry.sequenceNr(), mark.attempt());
             }
         }
-        for (StoredData.JournalEntry entry :
-                data.journal().tailMap(previous, false).values()) {
+        for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
             if (entry.payload() instanceof StoredDeliveryState stored) {
                 stored.part().entries().forEach(this::readDeliveryEntry);
             }

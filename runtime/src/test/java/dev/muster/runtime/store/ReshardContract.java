@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.Store;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.ctl.ReshardCommand;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
-import dev.muster.sharding.core.journal.EntityJournals;
-import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.StoreLimits;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -166,7 +168,7 @@ abstract class ReshardContract {
     private boolean isInterrupted(int shards, int writes) {
         AtomicInteger writesLeft = new AtomicInteger(writes);
         try {
-            new StoreResharder(journals -> limitWrites(journals, writesLeft))
+            new StoreResharder(store -> limitWrites(store, writesLeft))
                     .reshard(ReshardCommand.parse(
                             withStoreOptions("home", Integer.toString(shards), "--apply"), Map.of()));
             return false;
@@ -176,15 +178,19 @@ abstract class ReshardContract {
         }
     }
 
-    private static EntityJournals limitWrites(EntityJournals journals, AtomicInteger writesLeft) {
-        return persistenceId -> {
-            JournalSession session = journals.open(persistenceId);
-            return (JournalSession) Proxy.newProxyInstance(
-                    JournalSession.class.getClassLoader(),
-                    new Class<?>[] {JournalSession.class},
-                    (proxy, method, arguments) -> WRITES.contains(method.getName()) && writesLeft.getAndDecrement() <= 0
-                            ? CompletableFuture.failedFuture(new IOException("the power is off"))
-                            : method.invoke(session, arguments));
-        };
+    private static SystemStore limitWrites(SystemStore real, AtomicInteger writesLeft) {
+        return new SystemStore(
+                limitWrites(Store.class, real.store(), writesLeft), StoreLimits.NONE, real.platform(), Runnable::run);
+    }
+
+    private static <T> T limitWrites(Class<T> type, T target, AtomicInteger writesLeft) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (WRITES.contains(method.getName()) && writesLeft.getAndDecrement() <= 0) {
+                        return CompletableFuture.failedFuture(new IOException("the power is off"));
+                    }
+                    Object result = method.invoke(target, arguments);
+                    return result instanceof Journal journal ? limitWrites(Journal.class, journal, writesLeft) : result;
+                }));
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.bridge.startup.ShardCountChange;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -110,7 +110,7 @@ class ReshardSqliteTest extends ReshardContract {
     private static ShardCountChange newChange(Node node, int shards) {
         ActorSystem system = node.system().classicSystem();
         return new ShardCountChange(
-                system, () -> StoreReaders.openView(system), EntityJournals.of(system), "home", List.of(), shards);
+                system, () -> StoreReaders.openView(system), SystemStore.of(system), "home", List.of(), shards);
     }
 
     @Test

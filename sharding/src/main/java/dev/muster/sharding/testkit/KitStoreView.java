@@ -1,5 +1,7 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.membership.store.InMemoryStore;
+import dev.muster.membership.store.Snapshot;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.storage.StoredEvent;
@@ -14,7 +16,6 @@ import dev.muster.sharding.testkit.simulation.StoredEntity;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.persistence.SelectedSnapshot;
-import org.apache.pekko.persistence.SnapshotMetadata;
 
 /** Reads and replaces what the entity of a kit has in the {@link SimulatedStore}, without activating the entity. */
 final class KitStoreView {
@@ -47,7 +48,7 @@ final class KitStoreView {
 
     List<Object> eventsAfter(long sequenceNr) {
         List<Object> events = new ArrayList<>();
-        for (StoredData.JournalEntry entry :
+        for (InMemoryStore.Row entry :
                 data().journal().tailMap(sequenceNr, false).values()) {
             if (entry.payload() instanceof StoredEvent stored) {
                 events.add(protocol.decodeEvent(stored.event()));
@@ -75,7 +76,7 @@ final class KitStoreView {
         encoded.forEach(protocol::decodeEvent);
         return () -> {
             cluster.store().clear();
-            encoded.forEach(event -> append(new StoredEvent(protocol.name(), event)));
+            encoded.forEach(event -> data().append(new StoredEvent(protocol.name(), event)));
         };
     }
 
@@ -88,19 +89,17 @@ final class KitStoreView {
         return () -> {
             cluster.store().clear();
             if (protocol.isDurable()) {
-                data().writeState(1, stored);
+                data().writeState(stored);
             } else {
-                SnapshotMetadata metadata = new SnapshotMetadata(persistenceId, 0, 0);
-                data().saveSnapshot(
-                                metadata.withMetadata(protocol.snapshotSchema().fingerprint()), stored);
+                data().saveSnapshot(new Snapshot(
+                                persistenceId,
+                                0,
+                                0,
+                                stored,
+                                protocol.snapshotSchema().fingerprint()))
+                        .join();
             }
         };
-    }
-
-    private void append(Object payload) {
-        long sequenceNr = highestSequenceNr() + 1;
-        data().append(new StoredData.JournalEntry(
-                sequenceNr, sequenceNr, cluster.scheduler().now(), payload));
     }
 
     private StoredData data() {

@@ -1,6 +1,6 @@
 package dev.muster.persistence.cassandra.index;
 
-import dev.muster.persistence.plugin.BookkeepingEntries;
+import dev.muster.persistence.store.BookkeepingEntries;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.generator.live;
 
+import dev.muster.membership.store.InMemoryStore;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.WorkflowStatus;
@@ -71,7 +72,7 @@ final class Commits {
         changeCount = data.changeCount();
         states.add(stateOf(app.state(type, id)));
         TypeProtocol protocol = cluster.testNode().typeContextOf(type).protocol();
-        for (StoredData.JournalEntry entry :
+        for (InMemoryStore.Row entry :
                 data.journal().tailMap(highestSequenceNr, false).values()) {
             highestSequenceNr = entry.sequenceNr();
             if (entry.payload() instanceof StoredEvent stored) {

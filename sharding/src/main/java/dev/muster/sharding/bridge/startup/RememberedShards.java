@@ -2,7 +2,7 @@ package dev.muster.sharding.bridge.startup;
 
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.util.Collection;
 import java.util.List;
 import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesCoordinatorStore;
@@ -18,19 +18,19 @@ final class RememberedShards {
     private RememberedShards() {}
 
     /** Makes the next cluster start exactly these shards without waiting for a request. Blocks; idempotent. */
-    static void replace(StoreScanner scanner, EntityJournals journals, String type, Collection<Integer> shards) {
+    static void replace(StoreScanner scanner, SystemStore store, String type, Collection<Integer> shards) {
         String coordinatorId = "/sharding/" + type + "Coordinator";
         if (shards.isEmpty() && !scanner.hasEvents(coordinatorId)) {
             return;
         }
         List<String> names = shards.stream().map(String::valueOf).toList();
         scanner.forEachInParallel(names, shard -> {
-            try (ShardListWriter writer = new ShardListWriter(journals, "/sharding/" + type + "Shard/" + shard)) {
+            try (ShardListWriter writer = new ShardListWriter(store, "/sharding/" + type + "Shard/" + shard)) {
                 writer.acquireFence();
                 writer.append(new EntitiesStarted(asScala(List.of(shard)).toSet()));
             }
         });
-        try (ShardListWriter writer = new ShardListWriter(journals, coordinatorId)) {
+        try (ShardListWriter writer = new ShardListWriter(store, coordinatorId)) {
             writer.acquireFence();
             writer.replace(
                     MigrationMarker$.MODULE$,

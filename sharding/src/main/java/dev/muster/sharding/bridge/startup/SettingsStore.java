@@ -1,7 +1,9 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.membership.store.AcquiredState;
+import dev.muster.membership.store.Store;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import java.nio.charset.StandardCharsets;
@@ -14,8 +16,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
-import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 
 /**
  * Keeps the {@link SettingsRecord} in the durable state store, under a persistence id that no entity can have. It is
@@ -55,13 +55,16 @@ final class SettingsStore {
 
     /** This read takes the write fence, so the write fails if another node has taken the fence since. */
     private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
-        DurableStateUpdateStore<Object> states = TypeStorage.durableStateStore(system);
-        GetObjectResult<Object> found = await(states.getObject(PERSISTENCE_ID));
+        Store store = SystemStore.of(system).store();
+        AcquiredState found = await(store.acquireState(PERSISTENCE_ID));
         SettingsRecord next = change.apply(
                 found.value().map(value -> decode((StoredState) value)).orElse(SettingsRecord.EMPTY));
         Cbor text = new Cbor(next.toText().getBytes(StandardCharsets.UTF_8));
-        await(states.upsertObject(
-                PERSISTENCE_ID, found.revision() + 1, new StoredState(new EncodedValue(WIRE_NAME, text)), ""));
+        await(store.writeState(
+                PERSISTENCE_ID,
+                found.fence(),
+                found.revision() + 1,
+                new StoredState(new EncodedValue(WIRE_NAME, text))));
         return next;
     }
 

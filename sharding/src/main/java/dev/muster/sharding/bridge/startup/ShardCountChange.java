@@ -3,7 +3,7 @@ package dev.muster.sharding.bridge.startup;
 import static dev.muster.sharding.bridge.startup.StoreChecks.HOSTED_BY;
 import static dev.muster.sharding.bridge.startup.StoreChecks.SHARDS;
 
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class ShardCountChange {
 
     private final StoreScanner scanner;
     private final SettingsStore settingsStore;
-    private final EntityJournals journals;
+    private final SystemStore store;
     private final String clusterName;
     private final int shards;
     private final String runId = UUID.randomUUID().toString();
@@ -63,7 +63,7 @@ public final class ShardCountChange {
     public ShardCountChange(
             ActorSystem system,
             Supplier<StoreView> views,
-            EntityJournals journals,
+            SystemStore store,
             String clusterName,
             Collection<String> unrecordedTypes,
             int shards) {
@@ -73,7 +73,7 @@ public final class ShardCountChange {
         }
         this.scanner = new StoreScanner(views, RETRY_TIMEOUT);
         this.settingsStore = new SettingsStore(system, scanner);
-        this.journals = journals;
+        this.store = store;
         this.clusterName = clusterName;
         this.shards = shards;
         this.original = settingsStore.read();
@@ -166,11 +166,11 @@ public final class ShardCountChange {
 
     private void convert(String type, int shardLimit) {
         ShardLists.read(scanner, ShardLists.Kind.WAKEUP_SCHEDULES, type, shardLimit)
-                .redistribute(journals, shards, this::requireOwnMarkers);
+                .redistribute(store, shards, this::requireOwnMarkers);
         SortedSet<Integer> rememberedShards = ShardLists.read(
                         scanner, ShardLists.Kind.REMEMBERED_ENTITIES, type, shardLimit)
-                .redistribute(journals, shards, this::requireOwnMarkers);
-        RememberedShards.replace(scanner, journals, type, rememberedShards);
+                .redistribute(store, shards, this::requireOwnMarkers);
+        RememberedShards.replace(scanner, store, type, rememberedShards);
     }
 
     /** Returns the number of shards that may have entries, before or after this change. */

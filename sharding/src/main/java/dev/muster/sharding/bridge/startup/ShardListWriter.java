@@ -1,11 +1,10 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.core.journal.EntityJournals;
 import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 
 /**
@@ -18,15 +17,16 @@ final class ShardListWriter implements AutoCloseable {
     private final JournalSession session;
     private long highestSequenceNr;
 
-    ShardListWriter(EntityJournals journals, String persistenceId) {
+    ShardListWriter(SystemStore store, String persistenceId) {
         this.persistenceId = persistenceId;
-        this.session = journals.open(persistenceId);
+        this.session = store.openJournal(persistenceId);
     }
 
     /** Acquires the journal fence, which must precede all writes, and returns the highest sequence number. */
     long acquireFence() {
-        List<SelectedSnapshot> snapshots = await(session.loadSnapshots(persistenceId, persistenceId + "$unused"));
-        long snapshotNr = snapshots.isEmpty() ? 0 : snapshots.get(0).metadata().sequenceNr();
+        long snapshotNr = await(session.loadSnapshot())
+                .map(found -> found.metadata().sequenceNr())
+                .orElse(0L);
         highestSequenceNr = Math.max(snapshotNr, await(session.replay(snapshotNr + 1, event -> {})));
         return highestSequenceNr;
     }

@@ -5,7 +5,7 @@ import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.entity.RememberedEntities;
 import dev.muster.sharding.core.entity.RememberedEntitiesActor;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.foundation.codec.Envelope;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -89,13 +89,13 @@ final class ShardLists {
      * @return the shards that have entries
      * @throws IllegalStateException if the store fails, or if another process writes the lists
      */
-    SortedSet<Integer> redistribute(EntityJournals journals, int shards, Runnable beforeWrites) {
+    SortedSet<Integer> redistribute(SystemStore store, int shards, Runnable beforeWrites) {
         SortedMap<Integer, Map<String, Long>> target = groupByShard(shards);
         SortedSet<Integer> affected = new TreeSet<>(stored.keySet());
         affected.addAll(target.keySet());
         Map<Integer, ShardListWriter> writers = new HashMap<>();
         try {
-            affected.forEach(shard -> writers.put(shard, new ShardListWriter(journals, persistenceId(shard))));
+            affected.forEach(shard -> writers.put(shard, new ShardListWriter(store, persistenceId(shard))));
             List<Map.Entry<Integer, ShardListWriter>> all = new ArrayList<>(writers.entrySet());
             scanner.forEachInParallel(all, list -> {
                 if (list.getValue().acquireFence() != storedList(list.getKey()).highestSequenceNr()) {

@@ -1,7 +1,8 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.membership.store.StateFence;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,8 @@ final class DurableContractStore implements ContractStore {
     private static final String WIRE_NAME = "contract";
 
     private final ActorSystem system;
+    /** The fence of the latest read. */
+    private volatile StateFence fence = StateFence.NONE;
 
     DurableContractStore(ActorSystem system) {
         this.system = system;
@@ -25,22 +28,24 @@ final class DurableContractStore implements ContractStore {
 
     @Override
     public CompletionStage<StoredContract> read() {
-        return TypeStorage.durableStateStore(system)
-                .getObject(PERSISTENCE_ID)
-                .thenApply(stored -> new StoredContract(
-                        stored.revision(),
-                        stored.value().map(DurableContractStore::decodeContract).orElse(ReleaseContract.EMPTY)));
+        return SystemStore.of(system).store().acquireState(PERSISTENCE_ID).thenApply(stored -> {
+            fence = stored.fence();
+            return new StoredContract(
+                    stored.revision(),
+                    stored.value().map(DurableContractStore::decodeContract).orElse(ReleaseContract.EMPTY));
+        });
     }
 
     @Override
     public CompletionStage<?> replace(StoredContract previous, ReleaseContract next) {
         byte[] text = String.join("\n", next.toText()).getBytes(StandardCharsets.UTF_8);
-        return TypeStorage.durableStateStore(system)
-                .upsertObject(
+        return SystemStore.of(system)
+                .store()
+                .writeState(
                         PERSISTENCE_ID,
+                        fence,
                         previous.revision() + 1,
-                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text))),
-                        "");
+                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text))));
     }
 
     private static ReleaseContract decodeContract(Object value) {

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.journal.Continuation;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -16,7 +17,6 @@ import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.sharding.ShardRegion;
-import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
 
 /**
  * Starts the dormant shards of one entity type that have a stored wake-up schedule.
@@ -82,8 +82,8 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                                         region.typeContext().typeName())))
                 .match(ShardLocations.class, locations -> enqueueDormantShards(locations.shards()))
                 .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> lastRegionAddresses = Set.of())
-                .match(LoadSnapshotResult.class, this::onSnapshotLoaded)
-                .matchAny(failed -> {}) // The next scan retries failed reads.
+                .match(Continuation.class, continuation -> continuation.step().run())
+                .matchAny(other -> {})
                 .build();
     }
 
@@ -112,8 +112,13 @@ final class DormantShardScanner extends AbstractActorWithTimers {
 
     private void checkNextShard() {
         if (!uncheckedShards.isEmpty()) {
-            WakeupScheduleActor.requestLatestSnapshot(
-                    getContext().getSystem(), region.typeContext().typeName(), uncheckedShards.remove(), getSelf());
+            int shard = uncheckedShards.remove();
+            Continuation.sendWhenComplete(
+                    getSelf(),
+                    WakeupScheduleActor.isStored(
+                            getContext().getSystem(), region.typeContext().typeName(), shard),
+                    isStored -> onChecked(shard, isStored),
+                    cause -> {}); // The next scan retries failed reads.
         }
     }
 
@@ -127,10 +132,9 @@ final class DormantShardScanner extends AbstractActorWithTimers {
         }
     }
 
-    private void onSnapshotLoaded(LoadSnapshotResult result) {
-        if (result.snapshot().isDefined()) {
-            String id = result.snapshot().get().metadata().persistenceId();
-            region.node().startShard(region, Integer.parseInt(id.substring(id.lastIndexOf('|') + 1)));
+    private void onChecked(int shard, boolean hasSchedule) {
+        if (hasSchedule) {
+            region.node().startShard(region, shard);
             // Only reads that find nothing count toward the limit of a tick, so overdue reminders do not wait for it.
             checkNextShard();
         }

@@ -13,8 +13,6 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.TimerScheduler;
-import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotFailed;
-import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshotResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +42,8 @@ final class WakeupScheduleClient {
 
     private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         LOOK,
+        FOUND,
+        LOOKUP_FAILED,
         ACTOR_TERMINATED
     }
 
@@ -82,11 +82,9 @@ final class WakeupScheduleClient {
             }
         } else if (message == Signal.LOOK) {
             checkForSnapshot();
-        } else if (message instanceof LoadSnapshotResult result) {
-            if (result.snapshot().isDefined()) {
-                getOrStartActor();
-            }
-        } else if (message instanceof LoadSnapshotFailed) {
+        } else if (message == Signal.FOUND) {
+            getOrStartActor();
+        } else if (message == Signal.LOOKUP_FAILED) {
             timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
         } else if (message == Signal.ACTOR_TERMINATED) {
             scheduleActor = null;
@@ -107,9 +105,15 @@ final class WakeupScheduleClient {
         }
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // The outcome is sent to the owner actor.
     private void checkForSnapshot() {
         if (scheduleActor == null) {
-            WakeupScheduleActor.requestLatestSnapshot(context.system(), typeName, shard, context.self());
+            ActorRef self = context.self();
+            WakeupScheduleActor.isStored(context.system(), typeName, shard).whenComplete((isStored, failure) -> {
+                if (failure != null || isStored) {
+                    self.tell(failure == null ? Signal.FOUND : Signal.LOOKUP_FAILED, ActorRef.noSender());
+                }
+            });
         }
     }
 

@@ -1,10 +1,10 @@
 package dev.muster.sharding.core.delivery;
 
-import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.delivery.WakeupEntries.Entry;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.Continuation;
 import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,9 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -26,11 +26,8 @@ import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
-import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
-import org.apache.pekko.persistence.SnapshotProtocol.LoadSnapshot;
-import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -117,15 +114,12 @@ public final class WakeupScheduleActor extends AbstractActor {
         INSTANCE
     }
 
-    /** Continues on the actor's thread after a store operation has completed. */
-    private record Continuation(Runnable step) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
-
     private WakeupScheduleActor(
             String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasWorkflows) {
         this.interruptedCalls = hasWorkflows ? new InterruptedCalls(schedule) : null;
         this.typeName = typeName;
         this.persistenceId = persistenceId(typeName, shard);
-        this.journal = EntityJournals.of(getContext().getSystem()).open(persistenceId);
+        this.journal = SystemStore.of(getContext().getSystem()).openJournal(persistenceId);
         this.activator = activator;
         this.activationPermits = activationPermits;
     }
@@ -143,14 +137,11 @@ public final class WakeupScheduleActor extends AbstractActor {
                 () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits, hasWorkflows));
     }
 
-    /**
-     * Requests the latest snapshot of a shard's schedule, which exists only if the shard has a schedule. The snapshot
-     * store replies to the given actor.
-     */
-    public static void requestLatestSnapshot(ActorSystem system, String typeName, int shard, ActorRef replyTo) {
-        LoadSnapshot request =
-                new LoadSnapshot(persistenceId(typeName, shard), SnapshotSelectionCriteria.latest(), Long.MAX_VALUE);
-        Persistence.get(system).snapshotStoreFor("", ConfigFactory.empty()).tell(request, replyTo);
+    /** Finds out whether a shard has a stored schedule, without acquiring its fence. */
+    public static CompletableFuture<Boolean> isStored(ActorSystem system, String typeName, int shard) {
+        return SystemStore.of(system)
+                .loadSnapshot(persistenceId(typeName, shard))
+                .thenApply(Optional::isPresent);
     }
 
     /**
@@ -163,9 +154,7 @@ public final class WakeupScheduleActor extends AbstractActor {
 
     @Override
     public void preStart() {
-        // A session looks under two snapshot ids, but a schedule uses only the first.
-        whenComplete(
-                journal.loadSnapshots(persistenceId, persistenceId + "$unused"), this::replay, this::onRecoveryFailed);
+        whenComplete(journal.loadSnapshot(), this::replay, this::onRecoveryFailed);
     }
 
     @Override
@@ -195,11 +184,11 @@ public final class WakeupScheduleActor extends AbstractActor {
         }
     }
 
-    private void replay(List<SelectedSnapshot> snapshots) {
-        hasSnapshot = !snapshots.isEmpty();
-        if (hasSnapshot) {
-            snapshotSequenceNr = snapshots.get(0).metadata().sequenceNr();
-            applyStoredEntries(snapshots.get(0).snapshot());
+    private void replay(Optional<SelectedSnapshot> snapshot) {
+        hasSnapshot = snapshot.isPresent();
+        if (snapshot.isPresent()) {
+            snapshotSequenceNr = snapshot.get().metadata().sequenceNr();
+            applyStoredEntries(snapshot.get().snapshot());
         }
         Queue<Object> payloads = new ConcurrentLinkedQueue<>();
         whenComplete(
@@ -363,22 +352,9 @@ public final class WakeupScheduleActor extends AbstractActor {
         return journal.saveSnapshot(new SnapshotMetadata(persistenceId, lastSequenceNr, 0), snapshot);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the outcome is sent to this actor
     private <T> void whenComplete(
             CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
-        ActorRef self = getSelf();
-        operation.whenComplete((result, failure) -> self.tell(
-                new Continuation(() -> {
-                    if (failure == null) {
-                        onSuccess.accept(result);
-                    } else {
-                        onFailure.accept(
-                                failure instanceof CompletionException && failure.getCause() != null
-                                        ? failure.getCause()
-                                        : failure);
-                    }
-                }),
-                ActorRef.noSender()));
+        Continuation.sendWhenComplete(getSelf(), operation, onSuccess, onFailure);
     }
 
     /** Activates the entities that are due, as long as permits are available. */

@@ -1,38 +1,49 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.journal.Continuation;
+import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.core.storage.EntityStorage.Result;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
-import org.apache.pekko.persistence.AbstractPersistentActor;
-import org.apache.pekko.persistence.DeleteMessagesFailure;
-import org.apache.pekko.persistence.DeleteMessagesSuccess;
-import org.apache.pekko.persistence.DeleteSnapshotsFailure;
-import org.apache.pekko.persistence.DeleteSnapshotsSuccess;
-import org.apache.pekko.persistence.RecoveryCompleted;
-import org.apache.pekko.persistence.SaveSnapshotFailure;
-import org.apache.pekko.persistence.SaveSnapshotSuccess;
-import org.apache.pekko.persistence.SnapshotOffer;
-import org.apache.pekko.persistence.SnapshotSelectionCriteria;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Stores the IDs of one shard's active entities in the journal, so that they are reactivated when the shard starts on
  * another node. An entity handles no request until it is on the list. The parent of this actor is the shard's owner
- * actor, which replaces it when it fails.
+ * actor, which replaces it when it stops after a failed read or write.
+ *
+ * <p>Each change is one event. One write is in progress at a time, and the changes that arrive meanwhile share the next.
  */
-public final class RememberedEntitiesActor extends AbstractPersistentActor {
+public final class RememberedEntitiesActor extends AbstractActor {
+    private static final Logger LOG = OneLineLogger.of(RememberedEntitiesActor.class);
+    private static final int MAX_EVENTS_PER_WRITE = 200;
     private static final int SNAPSHOT_EVERY = 1000;
 
     private final String typeName;
-    private final int shard;
+    private final String persistenceId;
+    private final JournalSession journal;
     private final Set<String> entityIds = new TreeSet<>();
     /**
      * The entities being erased, keyed by the sequence number of their removal event. Each waits until all events and
@@ -40,7 +51,17 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
      */
     private final SortedMap<Long, Activation> pendingErasures = new TreeMap<>();
 
+    private final Queue<Change> unwritten = new ArrayDeque<>();
+    /** The commands that have arrived during recovery. Null afterward. */
+    private @Nullable List<Object> stashedCommands = new ArrayList<>();
+
+    /** The number of the last event that is known to be stored. */
+    private long lastSequenceNr;
+
+    private boolean isWriting;
     private int eventsSinceSnapshot;
+
+    private record Change(RememberedEntities event, Runnable afterWrite) {}
 
     /**
      * Adds an entity that is being activated. It receives a report from {@code EntityStorage.NONE} on success or
@@ -62,7 +83,8 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
 
     private RememberedEntitiesActor(String typeName, int shard) {
         this.typeName = typeName;
-        this.shard = shard;
+        this.persistenceId = persistenceId(typeName, shard);
+        this.journal = SystemStore.of(getContext().getSystem()).openJournal(persistenceId);
     }
 
     public static Props props(String typeName, int shard) {
@@ -70,56 +92,100 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
     }
 
     /**
-     * Cannot collide with an entity's persistence ID, which starts with a type name. It is stored in journals, so it
-     * must not change.
+     * Returns the persistence ID of a shard's list. It cannot collide with an entity's, which starts with a type name. It is stored in journals, so it must not change.
      */
-    @Override
-    public String persistenceId() {
-        return persistenceId(typeName, shard);
-    }
-
-    /** Returns the persistence ID of a shard's list. */
     public static String persistenceId(String typeName, int shard) {
         return "$roster|" + typeName + "|" + shard;
     }
 
     @Override
-    public Receive createReceiveRecover() {
-        return receiveBuilder()
-                .match(SnapshotOffer.class, offer -> recover((RememberedEntities) offer.snapshot()))
-                .match(RememberedEntities.class, this::recover)
-                .match(
-                        RecoveryCompleted.class,
-                        completed -> getContext().getParent().tell(new Recovered(List.copyOf(entityIds)), getSelf()))
-                .build();
+    public void preStart() {
+        whenComplete(journal.loadSnapshot(), this::replay, cause -> stopAfter("read", cause));
+    }
+
+    @Override
+    public void postStop() {
+        journal.close();
     }
 
     @Override
     public Receive createReceive() {
-        return receiveBuilder()
-                .match(Add.class, this::onAdd)
-                .match(Remove.class, remove -> persistRemoval(remove.entityId(), this::snapshotIfDue))
-                .match(Erase.class, this::onErase)
-                // A snapshot makes the earlier events and snapshots obsolete. If a deletion fails, the next snapshot
-                // retries it.
-                .match(
-                        SaveSnapshotSuccess.class,
-                        saved -> deleteMessages(saved.metadata().sequenceNr()))
-                .match(
-                        SaveSnapshotFailure.class,
-                        failed -> completeErasuresUpTo(failed.metadata().sequenceNr(), Result.FAILED, failed.cause()))
-                .match(DeleteMessagesSuccess.class, deleted -> deleteSnapshots(snapshotsBefore(deleted.toSequenceNr())))
-                .match(
-                        DeleteMessagesFailure.class,
-                        failed -> completeErasuresUpTo(failed.toSequenceNr(), Result.FAILED, failed.cause()))
-                .match(
-                        DeleteSnapshotsSuccess.class,
-                        deleted -> completeErasuresUpTo(deleted.criteria().maxSequenceNr() + 1, Result.SUCCEEDED, null))
-                .match(
-                        DeleteSnapshotsFailure.class,
-                        failed -> completeErasuresUpTo(
-                                failed.criteria().maxSequenceNr() + 1, Result.FAILED, failed.cause()))
-                .build();
+        return receiveBuilder().matchAny(this::onMessage).build();
+    }
+
+    private void onMessage(Object message) {
+        if (message instanceof Continuation continuation) {
+            continuation.step().run();
+        } else if (stashedCommands != null) {
+            stashedCommands.add(message);
+        } else {
+            onCommand(message);
+        }
+        writeIfIdle();
+    }
+
+    private void replay(Optional<SelectedSnapshot> snapshot) {
+        snapshot.ifPresent(found -> {
+            lastSequenceNr = found.metadata().sequenceNr();
+            recover((RememberedEntities) found.snapshot());
+        });
+        Queue<Object> events = new ConcurrentLinkedQueue<>();
+        whenComplete(
+                journal.replay(lastSequenceNr + 1, entry -> events.add(entry.payload())),
+                highestSequenceNr -> {
+                    events.forEach(event -> recover((RememberedEntities) event));
+                    lastSequenceNr = Math.max(lastSequenceNr, highestSequenceNr);
+                    getContext().getParent().tell(new Recovered(List.copyOf(entityIds)), getSelf());
+                    List<Object> commands = Objects.requireNonNull(stashedCommands);
+                    stashedCommands = null;
+                    commands.forEach(this::onCommand);
+                },
+                cause -> stopAfter("read", cause));
+    }
+
+    private void onCommand(Object command) {
+        if (command instanceof Add add) {
+            onAdd(add);
+        } else if (command instanceof Remove remove) {
+            persistRemoval(remove.entityId(), this::snapshotIfDue);
+        } else if (command instanceof Erase erase) {
+            onErase(erase);
+        } else {
+            unhandled(command);
+        }
+    }
+
+    /** A failure leaves {@link #isWriting} set, so that nothing more is written. */
+    private void writeIfIdle() {
+        if (isWriting || unwritten.isEmpty()) {
+            return;
+        }
+        isWriting = true;
+        List<Change> changes = new ArrayList<>();
+        while (!unwritten.isEmpty() && changes.size() < MAX_EVENTS_PER_WRITE) {
+            changes.add(unwritten.remove());
+        }
+        whenComplete(
+                journal.append(
+                        lastSequenceNr + 1, changes.stream().map(Change::event).toList()),
+                written -> {
+                    isWriting = false;
+                    for (Change change : changes) {
+                        lastSequenceNr++;
+                        change.afterWrite().run();
+                    }
+                },
+                cause -> stopAfter("store", cause));
+    }
+
+    private void stopAfter(String operation, Throwable cause) {
+        LOG.warn("Failed to {} the remembered entities in [{}]: [{}]", operation, persistenceId, cause.toString());
+        getContext().stop(getSelf());
+    }
+
+    private <T> void whenComplete(
+            CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+        Continuation.sendWhenComplete(getSelf(), operation, onSuccess, onFailure);
     }
 
     /** Reports a failure to an entity because the list cannot be changed now. */
@@ -141,17 +207,13 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
         completed.clear();
     }
 
-    private static SnapshotSelectionCriteria snapshotsBefore(long sequenceNr) {
-        return SnapshotSelectionCriteria.create(sequenceNr - 1, Long.MAX_VALUE);
-    }
-
     private void onAdd(Add add) {
         String entityId = add.entity().entityId();
         if (entityIds.add(entityId)) {
-            persistAsync(new RememberedEntities(typeName, List.of(entityId), List.of()), stored -> {
+            unwritten.add(new Change(new RememberedEntities(typeName, List.of(entityId), List.of()), () -> {
                 snapshotIfDue();
                 reportResult(add.entity(), Result.SUCCEEDED, null);
-            });
+            }));
         } else {
             reportResult(add.entity(), Result.SUCCEEDED, null);
         }
@@ -159,12 +221,12 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
 
     private void persistRemoval(String entityId, Runnable afterPersist) {
         entityIds.remove(entityId);
-        persistAsync(new RememberedEntities(typeName, List.of(), List.of(entityId)), stored -> afterPersist.run());
+        unwritten.add(new Change(new RememberedEntities(typeName, List.of(), List.of(entityId)), afterPersist));
     }
 
     private void onErase(Erase erase) {
         persistRemoval(erase.entity().entityId(), () -> {
-            pendingErasures.put(lastSequenceNr(), erase.entity());
+            pendingErasures.put(lastSequenceNr, erase.entity());
             takeSnapshot();
         });
     }
@@ -180,9 +242,23 @@ public final class RememberedEntitiesActor extends AbstractPersistentActor {
         }
     }
 
+    /** Saves a snapshot and deletes what it replaces. After a failure, the next snapshot does both. */
     private void takeSnapshot() {
         eventsSinceSnapshot = 0;
-        saveSnapshot(new RememberedEntities(typeName, List.copyOf(entityIds), List.of()));
+        long sequenceNr = lastSequenceNr;
+        Consumer<Throwable> onFailure = cause -> completeErasuresUpTo(sequenceNr, Result.FAILED, cause);
+        whenComplete(
+                journal.saveSnapshot(
+                        new SnapshotMetadata(persistenceId, sequenceNr, 0),
+                        new RememberedEntities(typeName, List.copyOf(entityIds), List.of())),
+                saved -> whenComplete(
+                        journal.deleteTo(sequenceNr),
+                        deleted -> whenComplete(
+                                journal.deleteSnapshots(persistenceId, sequenceNr - 1),
+                                done -> completeErasuresUpTo(sequenceNr, Result.SUCCEEDED, null),
+                                onFailure),
+                        onFailure),
+                onFailure);
     }
 
     private void recover(RememberedEntities stored) {

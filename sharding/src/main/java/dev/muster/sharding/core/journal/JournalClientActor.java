@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.journal;
 
+import dev.muster.membership.store.RejectedWriteException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Speaks the journal plugin's protocol for one entity instance, one command at a time. A plugin replies only to actors,
+ * Speaks the journal plugin's protocol for one journal of a {@link PluginStore}, one command at a time. A plugin replies only to actors,
  * and Muster's plugins hold an entity's fence for as long as the actor that recovered it is alive.
  */
 final class JournalClientActor extends AbstractActor {
@@ -29,10 +30,7 @@ final class JournalClientActor extends AbstractActor {
     }
 
     record Replay(
-            String persistenceId,
-            long fromSequenceNr,
-            Consumer<PersistentRepr> consumer,
-            CompletableFuture<Long> result)
+            JournalProtocol.ReplayMessages request, Consumer<PersistentRepr> consumer, CompletableFuture<Long> result)
             implements Command {}
 
     record Append(List<PersistentRepr> entries, CompletableFuture<Long> result) implements Command {}
@@ -64,10 +62,7 @@ final class JournalClientActor extends AbstractActor {
         if (message instanceof Replay replay) {
             current = replay;
             getContext().setReceiveTimeout(replayTimeout);
-            journal.tell(
-                    new JournalProtocol.ReplayMessages(
-                            replay.fromSequenceNr(), Long.MAX_VALUE, Long.MAX_VALUE, replay.persistenceId(), getSelf()),
-                    getSelf());
+            journal.tell(replay.request(), getSelf());
         } else if (message instanceof Append append) {
             current = append;
             PersistentEnvelope write = new AtomicWrite(
@@ -106,7 +101,7 @@ final class JournalClientActor extends AbstractActor {
                 && success.persistent().sequenceNr() == last) {
             succeed(last);
         } else if (response instanceof JournalProtocol.WriteMessageRejected rejected) {
-            fail(new RejectedWriteException(rejected.cause()));
+            fail(new RejectedWriteException(rejected.message().sequenceNr(), rejected.cause()));
         } else if (response instanceof JournalProtocol.WriteMessageFailure failure) {
             fail(failure.cause());
         }

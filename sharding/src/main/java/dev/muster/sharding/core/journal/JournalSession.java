@@ -1,61 +1,194 @@
 package dev.muster.sharding.core.journal;
 
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.JournalEntry;
+import dev.muster.membership.store.RejectedWriteException;
+import dev.muster.membership.store.SnapshotRange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.apache.pekko.persistence.PersistentRepr;
+import java.util.function.Supplier;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
+import org.slf4j.Logger;
 
 /**
- * One entity instance's access to its events and snapshots. A recovery calls {@link #loadSnapshots} and then
- * {@link #replay}, once each. One of the two acquires the journal fence, which locks out the previous owner. The
- * recovery counts toward the limit on concurrent recoveries until its replay has ended or the session is closed.
+ * One writer's access to a journal and its snapshots. A recovery loads the snapshots and then calls {@link #replay},
+ * once each. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward
+ * the limit on concurrent recoveries until its replay has ended or the session is closed.
  *
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
-public interface JournalSession {
+public final class JournalSession {
+    private static final Logger LOG = OneLineLogger.of(JournalSession.class);
+    private static final long NOT_FENCED = -1;
+    private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
+
+    /**
+     * Pekko's replay filter takes a writer id that reappears after another one for a second writer, so every recovery
+     * needs a new one. A counter is cheaper than a random UUID.
+     */
+    private static final String WRITER_PREFIX =
+            Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + "-";
+
+    private static final AtomicLong WRITER_COUNT = new AtomicLong();
+
+    private final SystemStore system;
+    private final String persistenceId;
+    private final Journal journal;
+    private final long writer = WRITER_COUNT.incrementAndGet();
+
+    /** The highest sequence number when the fence was acquired. */
+    private volatile long fencedAtNr = NOT_FENCED;
+    /** Replaced by the shared {@link #DONE} when it completes, which saves heap for each active entity. */
+    private volatile CompletableFuture<Boolean> recoveryEnded = new CompletableFuture<>();
+
+    private boolean isClosed;
+
+    JournalSession(SystemStore system, String persistenceId) {
+        this.system = system;
+        this.persistenceId = persistenceId;
+        this.journal = system.store().openJournal(persistenceId);
+    }
+
+    /** Returns the newest snapshot under the persistence id, if there is one. */
+    public CompletableFuture<Optional<SelectedSnapshot>> loadSnapshot() {
+        return beginRecovery(persistenceId, () -> load(persistenceId), Optional.empty());
+    }
+
     /**
      * Returns the newest snapshot under each ID that has one, in this order. The first is the persistence ID. If the
      * first has a snapshot and loading the second fails, an {@link UnloadableSnapshot} takes the place of the second.
      */
-    CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId);
+    public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
+        return beginRecovery(
+                secondId, () -> UnloadableSnapshot.combine(load(firstId), load(secondId), secondId), List.of());
+    }
 
     /**
      * Passes the entries from a sequence number on to a consumer, in order, and returns the highest number ever used.
      * The consumer may throw {@link CancellationException} to end the replay early. Fails with a
-     * {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that
-     * {@link #loadSnapshots} did not find.
+     * {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that was not loaded.
      */
-    default CompletableFuture<Long> replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        return replay(fromSequenceNr, consumer, CompletableFuture.completedFuture(true));
+    public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
+        return replay(fromSequenceNr, consumer, DONE);
     }
 
     /**
      * Replays to a consumer that buffers the entries. The recovery counts as in progress until {@code applied}
      * completes.
      */
-    CompletableFuture<Long> replay(
-            long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied);
+    @SuppressWarnings("FutureReturnValueIgnored") // The replay carries the outcome.
+    public CompletableFuture<Long> replay(
+            long fromSequenceNr, Consumer<JournalEntry> consumer, CompletableFuture<?> applied) {
+        long highest = fencedAtNr;
+        if (highest != NOT_FENCED && fromSequenceNr > highest) {
+            endRecovery();
+            return CompletableFuture.completedFuture(highest);
+        }
+        AtomicBoolean hasProgressed = new AtomicBoolean();
+        Consumer<JournalEntry> watched = entry -> {
+            hasProgressed.lazySet(true);
+            consumer.accept(entry);
+        };
+        CompletableFuture<Long> replay = system.limitSilence(
+                highest == NOT_FENCED
+                        ? journal.acquireFenceAndReplay(fromSequenceNr, watched)
+                        : journal.replay(fromSequenceNr, highest, Long.MAX_VALUE, watched)
+                                .thenApply(replayed -> highest),
+                hasProgressed);
+        replay.thenCompose(replayed -> applied).whenComplete((done, failure) -> endRecovery());
+        return replay;
+    }
 
     /**
      * Stores entries atomically under consecutive numbers. At most one such write is in progress. It fails with
      * {@link RejectedWriteException} if nothing was stored and the fence is still held.
      */
-    CompletableFuture<?> append(long firstSequenceNr, List<?> payloads);
+    public CompletableFuture<?> append(long firstSequenceNr, List<?> payloads) {
+        long nowMillis = system.platform().currentTimeMillis();
+        String writerId = WRITER_PREFIX + Long.toHexString(writer);
+        List<JournalEntry> entries = new ArrayList<>(payloads.size());
+        for (Object payload : payloads) {
+            entries.add(new JournalEntry(firstSequenceNr + entries.size(), payload, nowMillis, writerId));
+        }
+        return system.limitJournalCall(journal.append(entries));
+    }
 
     /**
      * Deletes the entries up to a sequence number. Later entries follow that number even if it has not been used yet.
      */
-    CompletableFuture<?> deleteTo(long sequenceNr);
+    public CompletableFuture<?> deleteTo(long sequenceNr) {
+        return system.limitJournalCall(journal.deleteTo(sequenceNr));
+    }
 
     /** Saves a snapshot, with the current time as its timestamp. */
-    CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot);
+    public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
+        long nowMillis = system.platform().currentTimeMillis();
+        return system.limitSnapshotCall(
+                system.store().saveSnapshot(PluginValues.toSnapshot(metadata, nowMillis, snapshot)));
+    }
 
-    CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr);
+    public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
+        return system.limitSnapshotCall(system.store().deleteSnapshots(snapshotId, SnapshotRange.upTo(toSequenceNr)));
+    }
 
     /** Releases the session. Operations that are in progress may still take effect. Idempotent. */
-    void close();
+    public void close() {
+        synchronized (this) {
+            if (isClosed) {
+                return;
+            }
+            isClosed = true;
+        }
+        journal.close();
+        endRecovery();
+    }
+
+    /** Loads the snapshots, unless the store finds that there are none when it acquires the fence. */
+    private <T> CompletableFuture<T> beginRecovery(
+            String otherSnapshotId, Supplier<CompletableFuture<T>> loadSnapshots, T noSnapshots) {
+        return system.limiter()
+                .start(
+                        () -> system.limitJournalCall(journal.beginRecovery(otherSnapshotId))
+                                .thenCompose(found -> {
+                                    found.ifPresent(contents -> fencedAtNr = contents.highestSequenceNr());
+                                    if (found.isEmpty() || found.get().mayHaveSnapshots()) {
+                                        return loadSnapshots.get();
+                                    }
+                                    if (fencedAtNr == 0) { // A new entity has nothing more to read.
+                                        endRecovery();
+                                    }
+                                    return CompletableFuture.completedFuture(noSnapshots);
+                                }),
+                        recoveryEnded);
+    }
+
+    private CompletableFuture<Optional<SelectedSnapshot>> load(String snapshotId) {
+        return system.loadSnapshot(snapshotId)
+                .thenApply(found -> found.map(PluginValues::toSelected))
+                .exceptionallyCompose(failure -> {
+                    if (!system.isSnapshotOptional()) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    LOG.warn(
+                            "Failed to load the snapshot of [{}]; recovering without it, because snapshot-is-optional is on: [{}]",
+                            snapshotId,
+                            String.valueOf(failure.getCause()));
+                    return CompletableFuture.completedFuture(Optional.empty());
+                });
+    }
+
+    private void endRecovery() {
+        recoveryEnded.complete(true);
+        recoveryEnded = DONE;
+    }
 }

@@ -6,26 +6,20 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.ActorSystem;
 
 /**
  * Limits the recoveries that are in progress, so that activating a whole shard can neither overflow the store's queues
  * nor fill the heap with events that are waiting to be applied. A recovery keeps one permit for all its reads, so it
  * never queues behind recoveries that started later. Thread safe.
  */
-public final class RecoveryLimiter {
+final class RecoveryLimiter {
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private final Executor executor;
     private int permits;
 
-    /**
-     * Takes the limit from {@code pekko.persistence.max-concurrent-recoveries}, and lowers it to {@code maxPermits}.
-     */
-    public RecoveryLimiter(ActorSystem system, int maxPermits) {
-        this.executor = system.dispatcher();
-        this.permits = Math.max(
-                1,
-                Math.min(maxPermits, system.settings().config().getInt("pekko.persistence.max-concurrent-recoveries")));
+    RecoveryLimiter(int permits, Executor executor) {
+        this.executor = executor;
+        this.permits = Math.max(1, permits);
     }
 
     /**
@@ -35,7 +29,7 @@ public final class RecoveryLimiter {
      *     recovery is waiting, the read never starts, so it cannot take the fence from the entity's next owner.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The result carries the outcome.
-    public <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> firstRead, CompletableFuture<?> ended) {
+    <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> firstRead, CompletableFuture<?> ended) {
         CompletableFuture<Boolean> permit = new CompletableFuture<>();
         CompletableFuture<T> result = permit.thenCompose(granted -> ended.isDone()
                 ? CompletableFuture.failedFuture(new CancellationException("the journal session is closed"))
@@ -45,14 +39,6 @@ public final class RecoveryLimiter {
             permit.complete(true);
         }
         return result;
-    }
-
-    /** Completes {@code ended} once a replay has failed, or has succeeded and been applied. Returns the replay. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The replay carries the outcome.
-    public static <T> CompletableFuture<T> endAfter(
-            CompletableFuture<T> replay, CompletableFuture<?> applied, CompletableFuture<Boolean> ended) {
-        replay.thenCompose(value -> applied).whenComplete((value, failure) -> ended.complete(true));
-        return replay;
     }
 
     private synchronized boolean tryAcquire(Runnable ifQueued) {

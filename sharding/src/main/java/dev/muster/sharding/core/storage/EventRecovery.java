@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
@@ -11,7 +12,6 @@ import dev.muster.sharding.foundation.threads.ThreadProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
-import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -201,7 +201,7 @@ final class EventRecovery {
     }
 
     private void applyPortion(ReplayBuffer buffer) {
-        for (PersistentRepr entry : buffer.takePortion()) {
+        for (JournalEntry entry : buffer.takePortion()) {
             if (buffer != replay) {
                 break;
             }

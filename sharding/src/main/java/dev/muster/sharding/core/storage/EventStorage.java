@@ -1,12 +1,12 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.core.journal.EntityJournals;
 import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.RejectedWriteException;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class EventStorage implements EntityStorage {
     private final Client entity;
     private final TypeStorage type;
-    private final EntityJournals journals;
+    private final SystemStore store;
     private final SnapshotWriter snapshots = new SnapshotWriter(this);
 
     /** Null until recovery starts. Each attempt to recover has its own. */
@@ -46,10 +46,10 @@ final class EventStorage implements EntityStorage {
 
     private @Nullable UnreadableData unreadableData;
 
-    EventStorage(Client entity, TypeStorage type, EntityJournals journals) {
+    EventStorage(Client entity, TypeStorage type, SystemStore store) {
         this.entity = entity;
         this.type = type;
-        this.journals = journals;
+        this.store = store;
     }
 
     @Override
@@ -172,7 +172,7 @@ final class EventStorage implements EntityStorage {
         if (session != null) {
             session.close();
         }
-        session = journals.open(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
+        session = store.openJournal(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
         return session;
     }
 

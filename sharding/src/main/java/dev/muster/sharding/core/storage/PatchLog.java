@@ -2,6 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
@@ -13,7 +14,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +73,7 @@ final class PatchLog {
                     .thenComposeAsync(fenced -> eraseAndWritePlainRecord(last), activation)
                     .thenApply(done -> last);
         }
-        Queue<PersistentRepr> entries = new ConcurrentLinkedQueue<>();
+        Queue<JournalEntry> entries = new ConcurrentLinkedQueue<>();
         return then(acquireFence(), () -> journal.replay(checkpoint.sequenceNr() + 1, entries::add))
                 .thenComposeAsync(
                         highestSequenceNr -> {

@@ -1,9 +1,11 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.core.delivery.DeliveryRecordCodec;
+import dev.muster.sharding.core.journal.PluginValues;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
 import dev.muster.sharding.foundation.codec.BinaryDiff;
@@ -12,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.pekko.persistence.PersistentRepr;
 
 /**
  * A durable state in the binary form that patches apply to, and its position in the {@link PatchLog}. Recovery and the
@@ -66,8 +67,9 @@ public final class PatchedState {
                 return found;
             }
             try {
-                List<PersistentRepr> entries = new ArrayList<>();
-                long highestSequenceNr = patches.replay(checkpoint.sequenceNr() + 1, entries::add);
+                List<JournalEntry> entries = new ArrayList<>();
+                long highestSequenceNr =
+                        patches.replay(checkpoint.sequenceNr() + 1, event -> entries.add(PluginValues.toEntry(event)));
                 PatchedState state = new PatchedState(record, checkpoint);
                 state.replay(entries, highestSequenceNr);
                 return Optional.of(state.decode());
@@ -84,8 +86,8 @@ public final class PatchedState {
      *
      * @throws IllegalStateException if one is missing or does not fit
      */
-    void replay(Iterable<PersistentRepr> entries, long highestSequenceNr) {
-        for (PersistentRepr entry : entries) {
+    void replay(Iterable<JournalEntry> entries, long highestSequenceNr) {
+        for (JournalEntry entry : entries) {
             if (followUp == FollowUp.END
                     || entry.sequenceNr() != sequenceNr + 1
                     || !(entry.payload() instanceof StoredPatch patch)) {

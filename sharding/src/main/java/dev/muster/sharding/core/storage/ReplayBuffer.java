@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.store.JournalEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,14 +8,13 @@ import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.apache.pekko.persistence.PersistentRepr;
 
 /** Hands the entries of one replay from the journal's thread to the entity's, in portions. Thread safe. */
-final class ReplayBuffer implements Consumer<PersistentRepr> {
+final class ReplayBuffer implements Consumer<JournalEntry> {
     /** After this many entries the activation reads its mailbox, so that a hand-off can abort a long replay. */
     private static final int MAX_PORTION = 256;
 
-    private final Queue<PersistentRepr> entries = new ArrayDeque<>(4);
+    private final Queue<JournalEntry> entries = new ArrayDeque<>(4);
     private final Consumer<ReplayBuffer> onPortionReady;
     private final CompletableFuture<Boolean> canceled = new CompletableFuture<>();
     private boolean isDrainRequested;
@@ -29,7 +29,7 @@ final class ReplayBuffer implements Consumer<PersistentRepr> {
     }
 
     @Override
-    public void accept(PersistentRepr entry) {
+    public void accept(JournalEntry entry) {
         synchronized (this) {
             if (canceled.isDone()) {
                 throw new CancellationException("the recovery has ended");
@@ -44,8 +44,8 @@ final class ReplayBuffer implements Consumer<PersistentRepr> {
     }
 
     /** Removes the next entries. The caller must come back for more unless the buffer is then empty. */
-    synchronized List<PersistentRepr> takePortion() {
-        List<PersistentRepr> portion = new ArrayList<>(Math.min(entries.size(), MAX_PORTION));
+    synchronized List<JournalEntry> takePortion() {
+        List<JournalEntry> portion = new ArrayList<>(Math.min(entries.size(), MAX_PORTION));
         while (portion.size() < MAX_PORTION && !entries.isEmpty()) {
             portion.add(entries.remove());
         }

@@ -1,7 +1,9 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.store.AcquiredState;
+import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -10,16 +12,12 @@ import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
-import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores an entity's whole state in Pekko's durable state store. Each write carries the previous revision plus one, so
- * the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
+ * Stores an entity's whole state as a durable state. Each write carries the fence and the previous revision plus one, so the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
  * {@link PatchLog} instead.
  */
 final class StateStorage implements EntityStorage {
@@ -28,11 +26,11 @@ final class StateStorage implements EntityStorage {
 
     private final Client entity;
     private final TypeStorage type;
-    private final DurableStateUpdateStore<Object> store;
+    private final SystemStore system;
     private final Platform platform;
     private final String persistenceId;
-    private final Supplier<EntityJournals> journals;
     private long revision;
+    private volatile StateFence fence = StateFence.NONE;
 
     private @Nullable UnreadableData unreadableData;
 
@@ -49,17 +47,11 @@ final class StateStorage implements EntityStorage {
      */
     private PreservedComponents keptComponents = PreservedComponents.NONE;
 
-    StateStorage(
-            Client entity,
-            TypeStorage type,
-            DurableStateUpdateStore<Object> store,
-            Supplier<EntityJournals> journals,
-            Platform platform) {
-        this.journals = journals;
+    StateStorage(Client entity, TypeStorage type, SystemStore system, Platform platform) {
         this.platform = platform;
         this.entity = entity;
         this.type = type;
-        this.store = store;
+        this.system = system;
         this.persistenceId = TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
     }
 
@@ -75,8 +67,9 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
-        reportWhenComplete(withTimeout(store.getObject(persistenceId), READ_TIMEOUT)
-                .thenCompose(stored -> recoverFrom(instance, stored)));
+        reportWhenComplete(
+                platform.orTimeout(system.store().acquireState(persistenceId).copy(), READ_TIMEOUT)
+                        .thenCompose(stored -> recoverFrom(instance, stored)));
     }
 
     @Override
@@ -99,7 +92,9 @@ final class StateStorage implements EntityStorage {
     public void erase() {
         PatchLog log = activeLog();
         reportWhenComplete(
-                log == null ? deleteRecord() : log.end().thenComposeAsync(ended -> deleteRecord(), this::runLater));
+                log == null
+                        ? writeRecord(null)
+                        : log.end().thenComposeAsync(ended -> writeRecord(null), this::runLater));
     }
 
     @Override
@@ -137,14 +132,14 @@ final class StateStorage implements EntityStorage {
         return log.append(stored, PatchPolicy.changesStatus(previous, state) ? FollowUp.CHECKPOINT : FollowUp.NONE);
     }
 
-    private CompletableFuture<?> writeRecord(StoredState stored) {
-        revision++;
-        return withTimeout(store.upsertObject(persistenceId, revision, stored, ""), WRITE_TIMEOUT);
-    }
-
-    private CompletableFuture<?> deleteRecord() {
-        revision++;
-        return withTimeout(store.deleteObject(persistenceId, revision), WRITE_TIMEOUT);
+    /** Replaces the record, or deletes it if {@code stored} is null. */
+    private CompletableFuture<?> writeRecord(@Nullable StoredState stored) {
+        long written = ++revision;
+        return platform.orTimeout(
+                system.store()
+                        .writeState(persistenceId, fence, written, stored)
+                        .thenRun(() -> fence = fence.withConfirmedRevision(written)),
+                WRITE_TIMEOUT);
     }
 
     private @Nullable PatchLog activeLog() {
@@ -153,7 +148,7 @@ final class StateStorage implements EntityStorage {
 
     private PatchLog openLog() {
         String logId = PatchedState.logIdOf(persistenceId);
-        patchLog = new PatchLog(logId, journals.get().open(logId), this::writeRecord, this::runLater);
+        patchLog = new PatchLog(logId, system.openJournal(logId), this::writeRecord, this::runLater);
         return patchLog;
     }
 
@@ -162,8 +157,9 @@ final class StateStorage implements EntityStorage {
         entity.tell(new Continuation(this, step));
     }
 
-    private CompletableFuture<Void> recoverFrom(Instance instance, GetObjectResult<Object> stored) {
+    private CompletableFuture<Void> recoverFrom(Instance instance, AcquiredState stored) {
         revision = stored.revision();
+        fence = stored.fence();
         if (stored.value().orElse(null) instanceof StoredState record) {
             Checkpoint checkpoint = record.checkpoint();
             if (checkpoint != null) {
@@ -176,7 +172,7 @@ final class StateStorage implements EntityStorage {
         return CompletableFuture.completedFuture(null);
     }
 
-    private void restore(Instance instance, GetObjectResult<Object> stored) {
+    private void restore(Instance instance, AcquiredState stored) {
         stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
             if (revision > 0) {
                 instance.getOrCreateTracker()
@@ -211,11 +207,6 @@ final class StateStorage implements EntityStorage {
     private void reportWhenComplete(CompletableFuture<?> outcome) {
         outcome.whenComplete((done, failure) -> entity.tell(
                 new Report(this, failure == null ? Result.SUCCEEDED : Result.FAILED, unwrapCause(failure))));
-    }
-
-    /** Returns a copy of the store's future that fails after the timeout. The original future is not affected. */
-    private <T> CompletableFuture<T> withTimeout(CompletionStage<T> operation, Duration timeout) {
-        return platform.orTimeout(operation.toCompletableFuture().copy(), timeout);
     }
 
     private static @Nullable Throwable unwrapCause(@Nullable Throwable failure) {

@@ -3,7 +3,7 @@ package dev.muster.sharding.core.storage;
 import dev.muster.sharding.SnapshotSettings;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.core.journal.EntityJournals;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
@@ -14,8 +14,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
-import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
 /**
  * The persistence configuration of one entity type, and the factory for the storage of its instances.
@@ -28,22 +26,11 @@ public record TypeStorage(
     /** Creates the storage for one entity instance. */
     public EntityStorage open(EntityStorage.Client entity, ActorSystem system) {
         if (protocol.isEventSourced()) {
-            return new EventStorage(entity, this, EntityJournals.of(system));
+            return new EventStorage(entity, this, SystemStore.of(system));
         }
         return protocol.isDurable()
-                ? new StateStorage(
-                        entity, this, durableStateStore(system), () -> EntityJournals.of(system), Platform.of(system))
+                ? new StateStorage(entity, this, SystemStore.of(system), Platform.of(system))
                 : EntityStorage.NONE;
-    }
-
-    /**
-     * Returns the durable state store, which Pekko opens on first use.
-     *
-     * @throws IllegalArgumentException if the actor system has no durable state store
-     */
-    @SuppressWarnings("unchecked") // a class literal cannot carry the store's type argument
-    public static DurableStateUpdateStore<Object> durableStateStore(ActorSystem system) {
-        return DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");
     }
 
     /** Throws {@link IllegalArgumentException} unless the entity type is event sourced or durable. */

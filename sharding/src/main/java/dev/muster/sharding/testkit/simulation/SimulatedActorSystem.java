@@ -2,7 +2,9 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.sharding.core.journal.JournalSetup;
+import dev.muster.sharding.core.journal.StoreLimits;
+import dev.muster.sharding.core.journal.StoreSetup;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.net.URL;
 import java.time.Duration;
@@ -16,7 +18,6 @@ import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.persistence.Persistence;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * no threads, sockets or shutdown hooks, so one that is never released is simply garbage collected.
  *
  * <p>Creating an actor system takes longer than a typical simulation, so released ones are reused. They carry nothing
- * over: a simulation stops all its actors, and the plugins keep their data in the store.
+ * over: a simulation stops all its actors, and its data is in its own store.
  */
 final class SimulatedActorSystem implements Extension {
     private static final int MAX_IDLE = 16;
@@ -75,15 +76,11 @@ final class SimulatedActorSystem implements Extension {
         return acquired;
     }
 
-    /** Starts the plugins now, so that a new system and a reused one run the same tasks for a seed. */
     private static SimulatedActorSystem create() {
-        JournalSetup journals = new JournalSetup(
-                system -> id -> new SimulatedJournalSession(of(system).store(), id));
+        StoreSetup store = new StoreSetup(
+                system -> new SystemStore(new SimulatedStoreClient(of(system)::store), StoreLimits.NONE, system));
         BootstrapSetup bootstrap = BootstrapSetup.create(CONFIG).withClassloader(ResourceHidingLoader.INSTANCE);
-        SimulatedActorSystem created = of(ActorSystem.create("muster-simulation", bootstrap.and(journals)));
-        Persistence persistence = Persistence.get(created.system);
-        persistence.journalFor("", ConfigFactory.empty());
-        persistence.snapshotStoreFor("", ConfigFactory.empty());
+        SimulatedActorSystem created = of(ActorSystem.create("muster-simulation", bootstrap.and(store)));
         created.scheduler().advance(Duration.ZERO);
         return created;
     }

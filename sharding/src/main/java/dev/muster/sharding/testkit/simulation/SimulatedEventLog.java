@@ -1,8 +1,8 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.testkit.simulation.StoredData.JournalEntry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ public final class SimulatedEventLog {
         return elements;
     }
 
-    private static Element toElement(String persistenceId, JournalEntry entry, @Nullable Object event) {
+    private static Element toElement(String persistenceId, Row entry, @Nullable Object event) {
         Instant storedAt = Instant.ofEpochMilli(entry.storedAt().toEpochMilli()); // The precision of the real stores.
         return new Element(entry.ordinal(), persistenceId, entry.sequenceNr(), storedAt, event);
     }

@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.store.InMemoryStore;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
@@ -352,7 +353,7 @@ public final class SimulatedNode
     @Override
     public EventHistory eventHistory() {
         return (persistenceId, page) -> {
-            for (StoredData.JournalEntry entry : cluster.store()
+            for (InMemoryStore.Row entry : cluster.store()
                     .dataOf(persistenceId)
                     .journal()
                     .subMap(page.after(), false, page.head(), true)

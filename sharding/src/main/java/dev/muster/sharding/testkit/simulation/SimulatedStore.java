@@ -1,5 +1,9 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.membership.store.InMemoryStore;
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.JournalEntry;
+import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
 import dev.muster.sharding.core.storage.PatchedState;
@@ -11,29 +15,27 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NoSuchElementException;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import org.apache.pekko.persistence.PersistentRepr;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory store of a simulation, which outlives its nodes. It adds latency and faults to each operation.
- *
- * <p>Operations on one persistence id take effect in the order in which they were started. A write of a crashed node
- * therefore never lands after the next owner has recovered, which is what the journal fence guarantees in production.
- * Not thread safe.
+ * The store of a simulation, which outlives its nodes. It adds latency and faults to each operation on an
+ * {@link InMemoryStore}, whose fences reject the writes of former owners. Not thread safe.
  */
 public final class SimulatedStore {
     private final SimulatedCluster cluster;
     private final EnvelopeSerializer serializer;
     private final NavigableMap<String, StoredData> byPersistenceId = new TreeMap<>();
     private final List<Consumer<String>> journalListeners = new ArrayList<>();
-    private long lastOrdinal;
+    private final InMemoryStore memory;
 
-    private enum Access {
+    enum Access {
         READ,
         /** A change that nothing acknowledged depends on, such as saving a snapshot. */
         MAINTENANCE,
@@ -43,11 +45,17 @@ public final class SimulatedStore {
     SimulatedStore(SimulatedCluster cluster, EnvelopeSerializer serializer) {
         this.cluster = cluster;
         this.serializer = serializer;
+        this.memory = new InMemoryStore(cluster.scheduler()::now, new TracedConflicts());
+    }
+
+    /** Plants the fault "no fence check", in order to test a checker. */
+    public void disableFenceChecks() {
+        memory.disableFenceChecks();
     }
 
     /** Returns the data of a persistence id, without latency or faults. */
     public StoredData dataOf(String persistenceId) {
-        StoredData data = byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(serializer));
+        StoredData data = byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(memory, id, serializer));
         if (isPatchLog(persistenceId)) {
             dataOf(PatchedState.ownerIdOf(persistenceId)).setPatchLog(data);
         }
@@ -69,6 +77,7 @@ public final class SimulatedStore {
     /** Removes all data. No node may be running. */
     public void clear() {
         byPersistenceId.clear();
+        memory.clear();
     }
 
     /** Adds an action that receives the persistence id of each commit to the journal. */
@@ -76,35 +85,32 @@ public final class SimulatedStore {
         journalListeners.add(listener);
     }
 
-    CompletableFuture<Boolean> append(String persistenceId, List<PersistentRepr> entries) {
-        return start(Access.COMMIT, persistenceId, data -> {
-            for (PersistentRepr entry : entries) {
-                data.append(new StoredData.JournalEntry(
-                        ++lastOrdinal, entry.sequenceNr(), cluster.scheduler().now(), entry.payload()));
-                traceCommit(persistenceId, entry.payload());
-            }
+    InMemoryStore memory() {
+        return memory;
+    }
+
+    CompletableFuture<?> commitEntries(String persistenceId, Journal writer, List<JournalEntry> entries) {
+        return dataOf(persistenceId).append(writer, entries).thenRun(() -> {
+            entries.forEach(entry -> traceCommit(persistenceId, entry.payload()));
             if (!isPatchLog(persistenceId)) {
                 journalListeners.forEach(listener -> listener.accept(persistenceId));
             }
-            return true;
         });
     }
 
-    CompletableFuture<Boolean> deleteJournalTo(String persistenceId, long sequenceNr) {
-        return start(Access.COMMIT, persistenceId, data -> {
-            if (sequenceNr > data.highestSequenceNr() && !isPatchLog(persistenceId)) {
+    CompletableFuture<?> commitDeletion(String persistenceId, Journal writer, long sequenceNr) {
+        return dataOf(persistenceId).deleteJournalTo(writer, sequenceNr).thenAccept(isErased -> {
+            if (isErased && !isPatchLog(persistenceId)) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
             }
-            data.deleteJournalTo(sequenceNr);
-            return true;
         });
     }
 
     /** Replaces a durable state, or erases it if {@code value} is null. */
-    CompletableFuture<Boolean> writeState(String persistenceId, long revision, @Nullable Object value) {
-        return start(Access.COMMIT, persistenceId, data -> {
-            Object before = data.stateRecord().orElse(null);
-            data.writeState(revision, value);
+    CompletableFuture<?> commitState(String persistenceId, StateFence held, long revision, @Nullable Object value) {
+        StoredData data = dataOf(persistenceId);
+        Object before = data.stateRecord().orElse(null);
+        return data.writeState(held, revision, value).thenRun(() -> {
             if (value == null) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
             } else if (!(before instanceof StoredState old
@@ -112,22 +118,15 @@ public final class SimulatedStore {
                     && old.state().equals(next.state()))) {
                 traceCommit(persistenceId, value);
             }
-            return true;
         });
     }
 
-    CompletableFuture<Boolean> changeSnapshots(String persistenceId, Consumer<StoredData> change) {
-        return start(Access.MAINTENANCE, persistenceId, data -> {
-            change.accept(data);
-            return true;
-        });
-    }
-
-    <T> CompletableFuture<T> read(String persistenceId, Function<StoredData, T> query) {
-        return start(Access.READ, persistenceId, query);
-    }
-
-    private <T> CompletableFuture<T> start(Access access, String persistenceId, Function<StoredData, T> operation) {
+    /**
+     * Sends an operation to the store. Every operation passes through here, at the time when its node issues it.
+     *
+     * @param operation runs when the request arrives, and has completed when it returns
+     */
+    <T> CompletableFuture<T> start(Access access, String persistenceId, Supplier<CompletableFuture<T>> operation) {
         CompletableFuture<T> response = new CompletableFuture<>();
         String participant = participantOf(persistenceId);
         cluster.latencies().transmit("a store request of " + participant, participant, () -> {
@@ -135,7 +134,7 @@ public final class SimulatedStore {
             try {
                 T result = execute(access, persistenceId, participant, operation);
                 respond = () -> response.complete(result);
-            } catch (IllegalStateException failure) {
+            } catch (IllegalStateException | NoSuchElementException failure) {
                 respond = () -> response.completeExceptionally(failure);
             }
             cluster.latencies().transmit("a store response to " + participant, participant, respond);
@@ -143,7 +142,8 @@ public final class SimulatedStore {
         return response;
     }
 
-    private <T> T execute(Access access, String persistenceId, String participant, Function<StoredData, T> operation) {
+    private <T> T execute(
+            Access access, String persistenceId, String participant, Supplier<CompletableFuture<T>> operation) {
         FaultInjector faults = cluster.faults();
         if (faults.strikes(InjectedFault.STORE_FAILURE, persistenceId)) {
             cluster.trace().addFault(participant, () -> access == Access.READ ? "a read fails" : "a write fails");
@@ -153,7 +153,7 @@ public final class SimulatedStore {
             cluster.crash(nodeIndexOf(persistenceId), participant, "before its write commits");
             throw injectedFailure("the writer has crashed");
         }
-        T result = operation.apply(dataOf(persistenceId));
+        T result = resultOf(operation.get());
         if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_AFTER_COMMIT, persistenceId)) {
             cluster.crash(nodeIndexOf(persistenceId), participant, "after its write has committed");
         } else if (access != Access.READ && faults.strikes(InjectedFault.UNKNOWN_WRITE_OUTCOME, persistenceId)) {
@@ -161,6 +161,17 @@ public final class SimulatedStore {
             throw injectedFailure("the write timed out");
         }
         return result;
+    }
+
+    private static <T> T resultOf(CompletableFuture<T> completed) {
+        try {
+            return completed.join();
+        } catch (CompletionException failed) {
+            if (failed.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+        }
     }
 
     /** Has no stack trace, which would show only the kit and is logged for every fault of every seed. */
@@ -217,5 +228,19 @@ public final class SimulatedStore {
 
     private static int shardOf(String persistenceId) {
         return Integer.parseInt(persistenceId.substring(persistenceId.lastIndexOf('|') + 1));
+    }
+
+    private final class TracedConflicts implements InMemoryStore.Conflicts {
+        @Override
+        public RuntimeException fenced(String persistenceId, long heldEpoch, long storedEpoch) {
+            cluster.trace().addNote(participantOf(persistenceId), () -> "the fence rejects a write of a former owner");
+            return new IllegalStateException("the writer of [" + persistenceId + "] holds epoch " + heldEpoch
+                    + ", but the store has epoch " + storedEpoch);
+        }
+
+        @Override
+        public RuntimeException wrongRevision(String persistenceId, long revision, long storedRevision) {
+            return new IllegalStateException("revision " + revision + " does not follow " + storedRevision);
+        }
     }
 }

@@ -1,99 +1,98 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.membership.store.InMemoryStore;
+import dev.muster.membership.store.InMemoryStore.Row;
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.JournalEntry;
+import dev.muster.membership.store.Snapshot;
+import dev.muster.membership.store.SnapshotRange;
+import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
+import dev.muster.sharding.core.journal.PluginValues;
 import dev.muster.sharding.core.storage.PatchedState;
 import dev.muster.sharding.core.storage.StoredDeliveryState;
 import java.io.NotSerializableException;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
-import org.apache.pekko.persistence.SnapshotMetadata;
-import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a {@link SimulatedStore} holds under one persistence id. The rules are those of Muster's real stores.
- * Values go through the production serializer. Not thread safe.
+ * What a {@link SimulatedStore} holds under one persistence id, and the history of it that checkers need. Values go
+ * through the production serializer on their way in. Not thread safe.
  */
 public final class StoredData {
+    private final InMemoryStore memory;
+    private final String persistenceId;
+    private final InMemoryStore.Data data;
     private final EnvelopeSerializer serializer;
-    private final NavigableMap<Long, JournalEntry> journal = new TreeMap<>();
-    private final NavigableMap<Long, SelectedSnapshot> snapshots = new TreeMap<>();
     /** The journal's payloads since the last erasure, including those that were deleted after a snapshot. */
     private final List<Object> history = new ArrayList<>();
 
-    private @Nullable JournalEntry lastDeletedEvent;
-    private long highestSequenceNr;
-    private @Nullable Object state;
-    private long revision;
+    private @Nullable Row lastDeletedEvent;
     private long changeCount;
     private long bytesWritten;
     private @Nullable StoredData patchLog;
 
-    /**
-     * An entry of the journal.
-     *
-     * @param ordinal its position among all entries in the store, in the order of their commits, starting at 1
-     */
-    public record JournalEntry(long ordinal, long sequenceNr, Instant storedAt, Object payload) {}
-
-    StoredData(EnvelopeSerializer serializer) {
+    StoredData(InMemoryStore memory, String persistenceId, EnvelopeSerializer serializer) {
+        this.memory = memory;
+        this.persistenceId = persistenceId;
+        this.data = memory.dataOf(persistenceId);
         this.serializer = serializer;
     }
 
-    /** Appends an entry, unless another writer has come in between. */
-    public void append(JournalEntry entry) {
-        if (entry.sequenceNr() != highestSequenceNr + 1) {
-            throw new IllegalStateException(
-                    "sequence number " + entry.sequenceNr() + " does not follow " + highestSequenceNr);
-        }
-        Object payload = roundTrip(entry.payload());
-        highestSequenceNr++;
-        journal.put(highestSequenceNr, new JournalEntry(entry.ordinal(), highestSequenceNr, entry.storedAt(), payload));
-        history.add(payload);
-        changeCount++;
+    /** Appends an entry as a new owner would. */
+    public void append(Object payload) {
+        Journal writer = memory.openJournal(persistenceId);
+        long sequenceNr = writer.acquireFence(1).join() + 1;
+        append(writer, List.of(new JournalEntry(sequenceNr, payload, 0, ""))).join();
     }
 
-    /** Deletes journal entries. A number above the highest one erases the entity, and new entries continue from it. */
-    void deleteJournalTo(long sequenceNr) {
-        for (JournalEntry entry : journal.headMap(sequenceNr, true).values()) {
-            if (!(entry.payload() instanceof StoredDeliveryState)) {
-                lastDeletedEvent = entry;
+    CompletableFuture<?> append(Journal writer, List<JournalEntry> entries) {
+        List<JournalEntry> copies = entries.stream()
+                .map(entry -> entry.withPayload(roundTrip(entry.payload())))
+                .toList();
+        return writer.append(copies).thenRun(() -> {
+            copies.forEach(entry -> history.add(entry.payload()));
+            changeCount += copies.size();
+        });
+    }
+
+    /** Deletes journal entries, and returns whether that has erased the entity. */
+    CompletableFuture<Boolean> deleteJournalTo(Journal writer, long sequenceNr) {
+        boolean isErasure = sequenceNr > highestSequenceNr() && sequenceNr != Long.MAX_VALUE;
+        Optional<Row> lastEvent = journal().headMap(sequenceNr, true).descendingMap().values().stream()
+                .filter(row -> !(row.payload() instanceof StoredDeliveryState))
+                .findFirst();
+        return writer.deleteTo(sequenceNr).thenApply(deleted -> {
+            lastEvent.ifPresent(row -> lastDeletedEvent = row);
+            if (isErasure) {
+                history.clear();
             }
-        }
-        journal.headMap(sequenceNr, true).clear();
-        if (sequenceNr > highestSequenceNr && sequenceNr != Long.MAX_VALUE) {
-            highestSequenceNr = sequenceNr;
-            history.clear();
-        }
-        changeCount++;
+            changeCount++;
+            return isErasure;
+        });
     }
 
-    public void saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
-        snapshots.put(metadata.sequenceNr(), SelectedSnapshot.create(metadata, roundTrip(snapshot)));
+    public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
+        return memory.saveSnapshot(snapshot.withState(roundTrip(snapshot.state())));
     }
 
-    void deleteSnapshots(SnapshotSelectionCriteria criteria) {
-        snapshots.headMap(criteria.maxSequenceNr(), true).clear();
+    /** Replaces the durable state as a new owner would. */
+    public void writeState(Object value) {
+        StateFence fence = memory.acquireState(persistenceId).join().fence();
+        writeState(fence, fence.revision() + 1, value).join();
     }
 
-    /** Replaces the durable state, or erases it if {@code value} is null, unless another writer has come in between. */
-    public void writeState(long newRevision, @Nullable Object value) {
-        if (newRevision != revision + 1) {
-            throw new IllegalStateException("revision " + newRevision + " does not follow " + revision);
-        }
-        state = value == null ? null : roundTrip(value);
-        revision = newRevision;
-        changeCount++;
+    /** Replaces the durable state, or erases it if {@code value} is null. */
+    CompletableFuture<?> writeState(StateFence held, long revision, @Nullable Object value) {
+        return memory.writeState(persistenceId, held, revision, value == null ? null : roundTrip(value))
+                .thenRun(() -> changeCount++);
     }
 
     private Object roundTrip(Object value) {
@@ -108,21 +107,21 @@ public final class StoredData {
     }
 
     /** Returns the entries that have not been deleted, by sequence number. */
-    public NavigableMap<Long, JournalEntry> journal() {
-        return Collections.unmodifiableNavigableMap(journal);
+    public NavigableMap<Long, Row> journal() {
+        return data.rows();
     }
 
     public Optional<SelectedSnapshot> latestSnapshot(long maxSequenceNr) {
-        return Optional.ofNullable(snapshots.floorEntry(maxSequenceNr)).map(Map.Entry::getValue);
+        return data.newestSnapshot(SnapshotRange.upTo(maxSequenceNr)).map(PluginValues::toSelected);
     }
 
     /** Returns the entry in whose place the event log reports a gap. */
-    Optional<JournalEntry> lastDeletedEvent() {
+    Optional<Row> lastDeletedEvent() {
         return Optional.ofNullable(lastDeletedEvent);
     }
 
     public long highestSequenceNr() {
-        return highestSequenceNr;
+        return data.highestSequenceNr();
     }
 
     /** Returns the committed durable state, which includes the patches that follow its record. */
@@ -133,7 +132,7 @@ public final class StoredData {
 
     /** Returns the record in the durable state store, which may be only a checkpoint. */
     public Optional<Object> stateRecord() {
-        return Optional.ofNullable(state);
+        return data.state();
     }
 
     void setPatchLog(StoredData log) {
@@ -141,10 +140,11 @@ public final class StoredData {
     }
 
     private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        journal.tailMap(fromSequenceNr, true)
-                .forEach((number, entry) -> consumer.accept(
-                        PersistentRepr.apply(entry.payload(), number, "", "", false, ActorRef.noSender(), "")));
-        return highestSequenceNr;
+        journal()
+                .tailMap(fromSequenceNr, true)
+                .values()
+                .forEach(row -> consumer.accept(PluginValues.toEvent(persistenceId, row.entry())));
+        return highestSequenceNr();
     }
 
     /** Returns the serialized size of all journal entries, snapshots and states that were ever written. */
@@ -154,11 +154,7 @@ public final class StoredData {
 
     /** Returns a number that grows with each write to {@link #state}, whether to the record or to its patch log. */
     public long revision() {
-        return revision + (patchLog == null ? 0 : patchLog.highestSequenceNr);
-    }
-
-    long recordRevision() {
-        return revision;
+        return data.revision() + (patchLog == null ? 0 : patchLog.highestSequenceNr());
     }
 
     List<Object> history() {

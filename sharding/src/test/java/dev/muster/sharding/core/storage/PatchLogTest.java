@@ -5,8 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.WriterIds;
+import dev.muster.membership.store.Journal;
+import dev.muster.membership.store.JournalEntry;
+import dev.muster.sharding.core.journal.PluginValues;
+import dev.muster.sharding.core.journal.StubStore;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -21,13 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.PersistentRepr;
-import org.apache.pekko.persistence.SelectedSnapshot;
-import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.Test;
 
-/** Runs several owners of one entity against a store with two separate fences, which the simulation does not have. */
+/** Runs several owners of one entity against a store with two separate fences, in many interleavings. */
 class PatchLogTest {
-    private final TreeMap<Long, PersistentRepr> journal = new TreeMap<>();
+    private final TreeMap<Long, JournalEntry> journal = new TreeMap<>();
     private final List<String> acknowledged = new ArrayList<>();
     private long highestSequenceNr;
     private StoredState record = stateOf("");
@@ -75,7 +75,7 @@ class PatchLogTest {
     }
 
     private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        journal.tailMap(fromSequenceNr).values().forEach(consumer);
+        journal.tailMap(fromSequenceNr).values().forEach(entry -> consumer.accept(PluginValues.toEvent("log", entry)));
         return highestSequenceNr;
     }
 
@@ -88,7 +88,7 @@ class PatchLogTest {
     }
 
     /** Appends to the text until an operation fails. */
-    private final class Owner implements JournalSession {
+    private final class Owner extends StubStore implements Journal {
         private final Queue<Runnable> steps = new ArrayDeque<>();
         private final Random random;
         private PatchLog log;
@@ -125,7 +125,7 @@ class PatchLogTest {
         }
 
         private PatchLog openLog() {
-            log = new PatchLog("log", this, this::writeRecord, Runnable::run);
+            log = new PatchLog("log", toSystemStore().openJournal("log"), this::writeRecord, Runnable::run);
             return log;
         }
 
@@ -145,22 +145,36 @@ class PatchLogTest {
         }
 
         @Override
-        public CompletableFuture<List<SelectedSnapshot>> loadSnapshots(String firstId, String secondId) {
-            return CompletableFuture.runAsync(() -> journalFence = this, steps::add)
-                    .thenApply(fenced -> List.of());
+        public Journal openJournal(String persistenceId) {
+            return this;
         }
 
         @Override
-        public CompletableFuture<Long> replay(
-                long fromSequenceNr, Consumer<PersistentRepr> consumer, CompletableFuture<?> applied) {
-            return CompletableFuture.supplyAsync(() -> PatchLogTest.this.replay(fromSequenceNr, consumer), steps::add);
+        public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+            return CompletableFuture.supplyAsync(
+                    () -> {
+                        journalFence = this;
+                        return highestSequenceNr;
+                    },
+                    steps::add);
         }
 
         @Override
-        public CompletableFuture<?> append(long sequenceNr, List<?> payloads) {
+        public CompletableFuture<Optional<Contents>> beginRecovery(String otherSnapshotId) {
+            return acquireFence(1).thenApply(highest -> Optional.of(new Contents(highest, false)));
+        }
+
+        @Override
+        public CompletableFuture<?> replay(long from, long to, long maxEntries, Consumer<JournalEntry> consumer) {
+            return CompletableFuture.runAsync(
+                    () -> journal.subMap(from, true, to, true).values().forEach(consumer), steps::add);
+        }
+
+        @Override
+        public CompletableFuture<?> append(List<JournalEntry> entries) {
             return whileHolding(() -> journalFence, () -> {
-                journal.put(sequenceNr, WriterIds.toEntry(1, "log", sequenceNr, payloads.get(0)));
-                highestSequenceNr = sequenceNr;
+                highestSequenceNr = entries.get(0).sequenceNr();
+                journal.put(highestSequenceNr, entries.get(0));
             });
         }
 
@@ -170,16 +184,6 @@ class PatchLogTest {
                 journal.headMap(sequenceNr, true).clear();
                 highestSequenceNr = Math.max(highestSequenceNr, sequenceNr);
             });
-        }
-
-        @Override
-        public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
-            throw new AssertionError("a patch log has no snapshots");
-        }
-
-        @Override
-        public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
-            throw new AssertionError("a patch log has no snapshots");
         }
 
         @Override

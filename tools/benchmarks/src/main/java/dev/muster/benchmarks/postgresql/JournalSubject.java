@@ -2,9 +2,9 @@ package dev.muster.benchmarks.postgresql;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.postgresql.PostgresqlStore;
+import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
-import dev.muster.persistence.store.Store;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -12,14 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /** Muster's store without entities: fenced writes through {@link EntityJournal#append}. */
 final class JournalSubject implements WriteSubject {
-    private final Store store;
+    private final DatabaseStore store;
     private final Serialization serialization;
     private final String writerUuid = UUID.randomUUID().toString();
     private final byte[] payload = new byte[PAYLOAD_BYTES];
@@ -47,6 +46,6 @@ final class JournalSubject implements WriteSubject {
     private List<SerializedEvent> serialize(String persistenceId, long sequenceNr) {
         PersistentRepr event =
                 PersistentRepr.apply(payload, sequenceNr, persistenceId, "", false, ActorRef.noSender(), writerUuid);
-        return SerializedEvent.serializeAll(AtomicWrite.apply(event), serialization);
+        return List.of(SerializedEvent.serialize(event.withTimestamp(System.currentTimeMillis()), serialization));
     }
 }

@@ -1,6 +1,5 @@
-package dev.muster.persistence.plugin;
+package dev.muster.persistence.store;
 
-import dev.muster.persistence.store.SerializedValue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.runtime.NodeSettings;
-import dev.muster.sharding.core.journal.EntityJournals;
 import dev.muster.sharding.core.journal.JournalSession;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the journal sessions that a node's setup selects on SQLite. */
 @Tag("real-time")
-class StoreJournalsTest {
+class NodeStoreTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     @TempDir
@@ -190,7 +190,7 @@ class StoreJournalsTest {
     }
 
     private JournalSession open(String id) {
-        return EntityJournals.of(system).open(id);
+        return SystemStore.of(system).openJournal(id);
     }
 
     private Connection connect() throws SQLException {

@@ -1,0 +1,123 @@
+package dev.muster.sharding.core.journal;
+
+import dev.muster.membership.store.Snapshot;
+import dev.muster.membership.store.SnapshotRange;
+import dev.muster.membership.store.Store;
+import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+
+/**
+ * The {@link Store} of an actor system, with the limits on its use. Everything that {@code sharding} stores goes through
+ * it. Unless a {@link StoreSetup} selects another store, it is the {@link PluginStore}. Thread safe.
+ */
+public final class SystemStore implements Extension {
+    private static final PerSystemExtensionId<SystemStore> ID = new PerSystemExtensionId<>(StoreSetup::select);
+
+    private final Store store;
+    private final StoreLimits limits;
+    private final Platform platform;
+    private final RecoveryLimiter limiter;
+
+    /**
+     * Creates the access to a store.
+     *
+     * @param executor starts the recoveries that had to wait
+     */
+    public SystemStore(Store store, StoreLimits limits, Platform platform, Executor executor) {
+        this.store = store;
+        this.limits = limits;
+        this.platform = platform;
+        this.limiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
+    }
+
+    public SystemStore(Store store, StoreLimits limits, ActorSystem system) {
+        this(store, limits, Platform.of(system), system.dispatcher());
+    }
+
+    /** Returns the store that an actor system uses, and opens it on first use. */
+    public static SystemStore of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Creates the access to the system's Pekko Persistence plugins, which have timeouts of their own. */
+    public static SystemStore onPlugins(ExtendedActorSystem system) {
+        int maxRecoveries = StoreLimits.maxRecoveriesIn(system.settings().config());
+        return new SystemStore(new PluginStore(system), StoreLimits.withoutTimeouts(maxRecoveries), system);
+    }
+
+    /** Returns the store itself, whose calls are not limited. */
+    public Store store() {
+        return store;
+    }
+
+    /** Opens the journal of a persistence id for one recovery and the writes that follow it. */
+    public JournalSession openJournal(String persistenceId) {
+        return new JournalSession(this, persistenceId);
+    }
+
+    /** Loads the newest snapshot under an id, without acquiring a fence. */
+    public CompletableFuture<Optional<Snapshot>> loadSnapshot(String snapshotId) {
+        return limitSnapshotCall(store.loadSnapshot(snapshotId, SnapshotRange.ALL));
+    }
+
+    public Platform platform() {
+        return platform;
+    }
+
+    RecoveryLimiter limiter() {
+        return limiter;
+    }
+
+    boolean isSnapshotOptional() {
+        return store instanceof PluginStore plugins && plugins.isSnapshotOptional();
+    }
+
+    <T> CompletableFuture<T> limitJournalCall(CompletableFuture<T> call) {
+        return limit(call, limits.journalTimeout());
+    }
+
+    <T> CompletableFuture<T> limitSnapshotCall(CompletableFuture<T> call) {
+        return limit(call, limits.snapshotTimeout());
+    }
+
+    /** Fails a replay that has not delivered an entry for a whole timeout. */
+    <T> CompletableFuture<T> limitSilence(CompletableFuture<T> replay, AtomicBoolean hasProgressed) {
+        Duration timeout = limits.replayTimeout();
+        return timeout.isZero()
+                ? replay
+                : platform.orTimeout(replay.copy(), timeout)
+                        .exceptionallyCompose(
+                                failure -> failure instanceof TimeoutException && hasProgressed.getAndSet(false)
+                                        ? limitSilence(replay, hasProgressed)
+                                        : failWithReason(failure, timeout, "recovery-event-timeout"));
+    }
+
+    private <T> CompletableFuture<T> limit(CompletableFuture<T> call, Duration timeout) {
+        return timeout.isZero()
+                ? call
+                : platform.orTimeout(call.copy(), timeout)
+                        .exceptionallyCompose(
+                                failure -> failWithReason(failure, timeout, "circuit-breaker.call-timeout"));
+    }
+
+    /**
+     * Adds a message to an expired timeout. The store's own failures arrive wrapped, so they are never taken for one.
+     */
+    private static <T> CompletableFuture<T> failWithReason(Throwable failure, Duration timeout, String setting) {
+        return CompletableFuture.failedFuture(
+                failure instanceof TimeoutException
+                        ? new TimeoutException(
+                                "the store has not responded for " + timeout.toMillis() + " ms (" + setting + ")")
+                        : failure);
+    }
+}

@@ -1,0 +1,51 @@
+package dev.muster.sharding.core.journal;
+
+import dev.muster.membership.store.AcquiredState;
+import dev.muster.membership.store.Snapshot;
+import dev.muster.membership.store.SnapshotRange;
+import dev.muster.membership.store.StateFence;
+import dev.muster.membership.store.Store;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.lang.reflect.Proxy;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** A store that supports no operation, for tests that override those they expect. */
+public abstract class StubStore implements Store {
+    /** Returns the access to this store, without limits, so that it needs nothing of its platform but a timestamp. */
+    public final SystemStore toSystemStore() {
+        Platform clock = (Platform) Proxy.newProxyInstance(
+                Platform.class.getClassLoader(), new Class<?>[] {Platform.class}, (proxy, method, arguments) -> 0L);
+        return new SystemStore(this, StoreLimits.NONE, clock, Runnable::run);
+    }
+
+    @Override
+    public CompletableFuture<Optional<Snapshot>> loadSnapshot(String snapshotId, SnapshotRange range) {
+        throw new AssertionError("unexpected load of a snapshot");
+    }
+
+    @Override
+    public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
+        throw new AssertionError("unexpected snapshot");
+    }
+
+    @Override
+    public CompletableFuture<?> deleteSnapshots(String snapshotId, SnapshotRange range) {
+        throw new AssertionError("unexpected deletion of snapshots");
+    }
+
+    @Override
+    public CompletableFuture<AcquiredState> acquireState(String persistenceId) {
+        throw new AssertionError("unexpected read of a state");
+    }
+
+    @Override
+    public CompletableFuture<?> writeState(String persistenceId, StateFence held, long revision, Object state) {
+        throw new AssertionError("unexpected write of a state");
+    }
+
+    @Override
+    public CompletableFuture<Long> readStateRevision(String persistenceId) {
+        throw new AssertionError("unexpected read of a revision");
+    }
+}
