@@ -28,6 +28,7 @@ import dev.muster.runtime.coordination.Leadership;
 import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
@@ -481,6 +482,10 @@ public final class Node implements AutoCloseable {
      * <p>A builder is not thread safe.
      */
     public static final class Builder {
+        static {
+            BuilderAccess.install(Builder::declarations);
+        }
+
         private NodeDeclarations declarations;
 
         private Builder(String clusterName) {

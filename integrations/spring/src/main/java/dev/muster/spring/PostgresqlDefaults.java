@@ -7,14 +7,12 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.startup.StartupPlan;
-import java.lang.reflect.Method;
 import java.util.Map;
-import java.util.Objects;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Prepares a node that stores its data in PostgreSQL: runs the application's migrations first, and supplies the
@@ -26,7 +24,7 @@ final class PostgresqlDefaults {
 
     /** Must run after all customizers, because any of them may select another store or database. */
     static void applyTo(Node.Builder node, ConfigurableListableBeanFactory beanFactory, Environment environment) {
-        NodeDeclarations declarations = declarationsOf(node);
+        NodeDeclarations declarations = BuilderAccess.declarationsOf(node);
         boolean needsUrl;
         boolean needsUser;
         boolean needsPassword;
@@ -66,12 +64,5 @@ final class PostgresqlDefaults {
                 .strip()
                 .replaceFirst("^([\"'])(.*)\\1$", "$2")
                 .strip();
-    }
-
-    /** Uses reflection, so that the builder's internal state does not have to become public API. */
-    private static NodeDeclarations declarationsOf(Node.Builder node) {
-        Method accessor = Objects.requireNonNull(ReflectionUtils.findMethod(Node.Builder.class, "declarations"));
-        ReflectionUtils.makeAccessible(accessor);
-        return (NodeDeclarations) Objects.requireNonNull(ReflectionUtils.invokeMethod(accessor, node));
     }
 }

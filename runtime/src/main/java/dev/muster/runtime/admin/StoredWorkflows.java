@@ -9,10 +9,7 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.StoredEntityInspector;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
-import dev.muster.sharding.workflow.WorkflowStatuses;
-import dev.muster.sharding.workflow.saga.SagaPhase;
-import dev.muster.sharding.workflow.saga.SagaProgress;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.sharding.bridge.StoredWorkflow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,24 +25,6 @@ final class StoredWorkflows {
     private final StoredEntityInspector inspector;
     private final WorkflowGraph graph;
     private final AdminStoreReads reads;
-
-    /**
-     * One stored workflow.
-     *
-     * @param isAdvancing whether it is unfinished and has not begun to compensate, even if an undo has been requested
-     * @param isReadable whether this release can decode its plan
-     * @param actions the paths of the current step or of its branches in progress, unless they are being compensated
-     * @param compensations the paths of those that are
-     * @param isSkipped whether an operator has already skipped the current step or one of its branches
-     */
-    record StoredWorkflow(
-            String id,
-            WorkflowStatus status,
-            boolean isAdvancing,
-            boolean isReadable,
-            List<String> actions,
-            List<String> compensations,
-            boolean isSkipped) {}
 
     /**
      * The workflows among one page of ids that match a filter.
@@ -121,31 +100,6 @@ final class StoredWorkflows {
     }
 
     private Optional<StoredWorkflow> decode(String id, StoreReader.StoredState stored) {
-        WorkflowState<?> state;
-        try {
-            state = (WorkflowState<?>) inspector.decodeState(stored.value());
-        } catch (Exception unreadable) { // Upcasts and the plan's constructor are user code and may throw anything.
-            return inspector
-                    .findUnreadableStatus(stored.value(), unreadable)
-                    .map(stuck -> new StoredWorkflow(id, stuck, false, false, List.of(), List.of(), false));
-        }
-        WorkflowStatus status = WorkflowStatuses.statusOf(
-                state,
-                name -> graph.steps().stream().anyMatch(step -> step.name().equals(name)));
-        return Optional.of(new StoredWorkflow(
-                id,
-                status,
-                state.progress().phase() == SagaPhase.RUNNING,
-                true,
-                pathsIn(SagaPhase.RUNNING, state),
-                pathsIn(SagaPhase.UNDOING, state),
-                state.currentDecisions().isSkipped()));
-    }
-
-    private static List<String> pathsIn(SagaPhase phase, WorkflowState<?> state) {
-        return state.activities()
-                .filter(run -> run.phase() == phase)
-                .map(SagaProgress::step)
-                .toList();
+        return StoredWorkflow.decode(inspector, graph, id, stored.value());
     }
 }

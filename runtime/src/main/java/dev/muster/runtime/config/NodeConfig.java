@@ -28,10 +28,10 @@ import dev.muster.runtime.shutdown.PreShutdownHooks;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.MessageRoles;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
-import dev.muster.sharding.cluster.transport.StreamTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -240,11 +240,10 @@ public final class NodeConfig {
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share
-        // one
-        // dispatcher. Inbound lanes would add a stage to deserialize in parallel, but entities decode their own
+        // one dispatcher. Inbound lanes would add a stage to deserialize in parallel, but entities decode their own
         // requests.
-        values.put("pekko.remote.artery.advanced.use-dispatcher", StreamTransport.DISPATCHER);
-        values.put("pekko.io.tcp.worker-dispatcher", StreamTransport.DISPATCHER);
+        values.put("pekko.remote.artery.advanced.use-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
+        values.put("pekko.io.tcp.worker-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");

@@ -14,10 +14,8 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.sharding.cluster.placement.ShardBalancing;
+import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.release.MessageRoles;
-import dev.muster.sharding.core.delivery.ReplyRetentionReader;
-import dev.muster.sharding.foundation.threads.BlockingLimits;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -184,9 +182,7 @@ public final class SettingsReader {
             Config muster = merged.getConfig(ROOT);
             requireJournalFileUnset(muster.getString("persistence.sqlite.file"));
             MessageRoles.limitRole(merged); // validates muster.largest-message
-            ReplyRetentionReader.read(merged); // validates muster.once
-            BlockingLimits.read(merged);
-            ShardBalancing.readSettings(merged); // validates muster.load-balancing
+            ShardingConfig.validate(merged);
             return new NodeSettings(
                     muster.getString("cluster-name"),
                     readNetwork(muster, builderTls),

@@ -124,7 +124,7 @@ public final class StoredEntityInspector {
     }
 
     /** Returns the status of an unfinished workflow for which {@link #decodeState} has failed. */
-    public Optional<WorkflowStatus> findUnreadableStatus(Object stored, Throwable failure) {
+    Optional<WorkflowStatus> findUnreadableStatus(Object stored, Throwable failure) {
         UnreadableData data = UnreadableData.ofState(stored, failure);
         return Optional.ofNullable(data.state())
                 .flatMap(state -> UnreadableWorkflows.findStatus(protocol, state, data.reason()));
