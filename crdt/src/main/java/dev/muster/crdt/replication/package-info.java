@@ -11,7 +11,9 @@
  * Goncalves, Almeida, Baquero and Fonte, "DottedDB: Anti-entropy without Merkle trees, deletes without tombstones"
  * (SRDS 2017).
  */
+@Internal
 @NullMarked
 package dev.muster.crdt.replication;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

@@ -27,7 +27,8 @@ public record StoredWorkflow(
         List<String> compensations,
         boolean isSkipped) {
     /** Decodes a value from the durable state store. Returns empty if it is unreadable and does not count as stuck. */
-    public static Optional<StoredWorkflow> decode(StoredEntityInspector inspector, WorkflowGraph graph, String id, Object stored) {
+    public static Optional<StoredWorkflow> decode(
+            StoredEntityInspector inspector, WorkflowGraph graph, String id, Object stored) {
         WorkflowState<?> state;
         try {
             state = (WorkflowState<?>) inspector.decodeState(stored);

@@ -6,5 +6,5 @@
 @NullMarked
 package dev.muster.sharding.spi;
 
-import dev.muster.membership.wire.Internal;
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

@@ -3,7 +3,9 @@
  * 5.2), except that a credit carries an absolute position instead of an increment, so a lost, duplicated or reordered
  * credit does no harm.
  */
+@Internal
 @NullMarked
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

@@ -3,7 +3,9 @@
  * the same write as its state. Each shard stores a schedule of the entities that must be activated to fire a reminder
  * or resend a message.
  */
+@Internal
 @NullMarked
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

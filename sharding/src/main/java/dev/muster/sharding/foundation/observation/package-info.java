@@ -5,7 +5,9 @@
  * <p>Hot keys are found with the Space-Saving sketch of Metwally, Agrawal and El Abbadi, "Efficient Computation of
  * Frequent and Top-k Elements in Data Streams" (ICDT 2005), under exponential decay.
  */
+@Internal
 @NullMarked
 package dev.muster.sharding.foundation.observation;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

@@ -7,7 +7,9 @@
  * ({@link dev.muster.sharding.testkit.simulation.SimulatedCluster}), and the store. The approach follows J. Zhou et al.,
  * "FoundationDB: A Distributed Unbundled Transactional Key Value Store" (SIGMOD 2021), section 4.
  */
+@Internal
 @NullMarked
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

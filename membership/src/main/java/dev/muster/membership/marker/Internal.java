@@ -1,4 +1,4 @@
-package dev.muster.membership.wire;
+package dev.muster.membership.marker;
 
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
