@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Forces two nodes to own the same entity, to test the journal fence as the last line of defense. */
-@Tag("chaos")
+@Tag("smoke")
 @ClusterTest(nodes = 2, entities = Ledger.class)
 class TwoOwnersIT {
     private static final String ID = "contested";

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.muster.persistence.SnapshotStoreContract;
 import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 @Tag("real-time")
 class CassandraSnapshotStoreTest extends SnapshotStoreContract {
     @Override

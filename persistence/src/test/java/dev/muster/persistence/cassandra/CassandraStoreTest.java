@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 @Tag("real-time")
 class CassandraStoreTest {
     private static final Config REFERENCE = ConfigFactory.load();

@@ -6,6 +6,7 @@ import dev.muster.persistence.JournalContract;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the journal contract with fencing at recovery only, instead of on every write. */
+@Tag("slow")
 @Tag("real-time")
 class FenceAtRecoveryJournalTest extends JournalContract {
     @Override

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kills, freezes, replaces and restores the server under a running store. */
-@Tag("slow")
 @Tag("real-time")
 class PostgresqlOutageTest {
     private static final String WAITING_FOR_STANDBY = " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
@@ -70,6 +69,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void writes_continue_on_a_promoted_synchronous_standby() {
         PostgresqlServer standby = closeLater(primary.startStandby(true));
         StoreClient node = closeLater(new StoreClient(PostgresqlServer.multiHostUrl("postgres", primary, standby)));
@@ -85,6 +85,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_frozen_primary_costs_one_timeout_for_all_connections() {
         PostgresqlServer standby = closeLater(primary.startStandby(true));
         StoreClient node = closeLater(
@@ -105,6 +106,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void an_absent_standby_stops_acknowledgments_without_piling_up_backends() {
         PostgresqlServer standby = closeLater(primary.startStandby(true));
         StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 2s"));
@@ -126,6 +128,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_canceled_wait_for_the_standby_is_not_acknowledged_even_if_warnings_are_off() {
         primary.execute("ALTER DATABASE postgres SET client_min_messages = error");
         PostgresqlServer standby = closeLater(primary.startStandby(true));
@@ -151,6 +154,7 @@ class PostgresqlOutageTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void a_promoted_stale_replica_stops_the_store(boolean isBehindPgBouncer) {
         if (isBehindPgBouncer) {
             PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
@@ -210,6 +214,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void offsets_continue_after_a_dump_is_restored_on_another_server() {
         EventOffset offset;
         try (StoreClient node = new StoreClient(primary.url())) {
@@ -230,6 +235,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void tls_accepts_only_the_right_certificate_authority() {
         String url = primary.url() + "&sslmode=verify-full&sslrootcert=";
         String trusting = url + primary.enableTls();
@@ -249,6 +255,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_server_without_fsync_is_refused() {
         primary.execute("ALTER SYSTEM SET fsync = off");
         primary.restart();
@@ -258,6 +265,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void two_nodes_share_one_server_connection_of_pgbouncer() {
         PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
         String url = closeLater(PgBouncer.start(primary, "default_pool_size=1")).url("postgres");

@@ -25,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Breaks the connection of a write, before or after the server has received it. */
-@Tag("slow")
 @Tag("real-time")
 class PostgresqlUnknownOutcomeTest {
     private final String id = "Unknown|" + UUID.randomUUID();
@@ -66,6 +65,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void an_error_followed_by_a_disconnect_is_an_unknown_outcome() {
         EntityJournal journal = node.own(id);
 
@@ -76,6 +76,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void events_committed_before_a_takeover_are_acknowledged() {
         EntityJournal journal = node.own(id);
 
@@ -89,6 +90,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void an_event_that_the_next_owner_has_deleted_has_an_unknown_outcome() {
         EntityJournal journal = node.own(id);
 
@@ -101,6 +103,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void an_event_that_arrives_after_a_takeover_is_fenced() {
         EntityJournal journal = node.own(id);
 
@@ -116,6 +119,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LOST_RESPONSE", "LATE_REQUEST"})
+    @Tag("slow")
     void a_repeated_state_does_not_replace_a_later_one(Fault fault) {
         StateFence fence = node.ownState(id);
 
@@ -129,6 +133,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_state_committed_before_a_takeover_is_acknowledged() {
         StateFence fence = node.ownState(id);
 
@@ -142,6 +147,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_state_that_the_next_owner_has_replaced_has_an_unknown_outcome() {
         StateFence fence = node.ownState(id);
 
@@ -154,6 +160,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_state_that_arrives_after_a_takeover_is_fenced() {
         StateFence fence = node.ownState(id);
 
@@ -169,6 +176,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LOST_RESPONSE", "LATE_REQUEST"})
+    @Tag("slow")
     void a_repeated_deletion_of_all_events_spares_later_ones(Fault fault) {
         EntityJournal journal = node.own(id);
         get(node.append(journal, 1, "a"));
@@ -183,6 +191,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_deletion_committed_before_a_takeover_is_acknowledged() {
         EntityJournal journal = node.own(id);
         get(node.append(journal, 1, "a", "b"));
@@ -196,6 +205,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_deletion_that_arrives_after_a_takeover_is_fenced() {
         EntityJournal journal = node.own(id);
         get(node.append(journal, 1, "a"));
@@ -210,6 +220,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_late_deletion_of_snapshots_spares_later_ones() {
         Snapshots snapshots = node.store.snapshots();
 
@@ -226,6 +237,7 @@ class PostgresqlUnknownOutcomeTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LOST_RESPONSE", "LATE_REQUEST"})
+    @Tag("slow")
     void a_repeated_fence_stays_valid(Fault fault) {
         EntityJournal journal = node.store.journalOf(id);
 
@@ -239,6 +251,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_late_journal_fence_does_not_undo_a_takeover() {
         EntityJournal journal = node.store.journalOf(id);
 
@@ -253,6 +266,7 @@ class PostgresqlUnknownOutcomeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_late_state_fence_does_not_undo_a_takeover() {
         CompletableFuture<States.FencedState> acquired = proxy.inject(
                 Fault.LATE_REQUEST, "fence_states", () -> node.store.states().acquireFence(id));

@@ -23,7 +23,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
 /** Calls an API that has no hook, in an application without Spring Security. */
-@Tag("slow")
 @Timeout(180)
 @Tag("real-time")
 class DefaultAccessTest {
@@ -55,6 +54,7 @@ class DefaultAccessTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_loopback_address_from_tomcats_valve_is_not_trusted(Stack stack) {
         try (RunningApi app = start(stack, "server.forward-headers-strategy=native")) {
             assertThat(app.send(getId(app, "a").header("X-Forwarded-For", "127.0.0.1")))
@@ -64,6 +64,7 @@ class DefaultAccessTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void odd_ids_arrive_unchanged_unless_tomcat_refuses_them(Stack stack) {
         try (RunningApi app = start(stack)) {
             assertThat(app.send(getId(app, "a;b=c%2541"))).isEqualTo("200 \"a;b=c%41\"");
@@ -74,6 +75,7 @@ class DefaultAccessTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_call_that_a_shutdown_cuts_short_does_not_look_successful_or_refused(Stack stack) {
         CompletableFuture<HttpResponse<String>> response;
         try (RunningApi app = start(stack, "server.shutdown=immediate")) {
@@ -90,6 +92,7 @@ class DefaultAccessTest {
     }
 
     @Test
+    @Tag("slow")
     void an_application_without_an_api_gets_springs_own_404() {
         try (RunningApi app = start(Stack.SERVLET, "shop.api=false")) {
             assertThat(app.send(getId(app, "a"))).startsWith("404 ").doesNotContain("outcome");
@@ -97,6 +100,7 @@ class DefaultAccessTest {
     }
 
     @Test
+    @Tag("slow")
     void spring_does_not_serve_an_api_that_has_its_own_port() {
         try (RunningApi app = start(Stack.SERVLET, "muster.api.port=0")) {
             assertThat(app.send(getId(app, "a"))).startsWith("404 ").doesNotContain("outcome");
@@ -104,6 +108,7 @@ class DefaultAccessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_malformed_prefix_is_refused() {
         assertThatThrownBy(() -> new ApiMount("api", new StaticListableBeanFactory().getBeanProvider(Node.class)))
                 .hasMessageContaining("spring.muster.api.path-prefix must be a path");

@@ -42,7 +42,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Calls the API of both web stacks through TLS and Spring Security, under a context path and a prefix. */
-@Tag("slow")
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -95,6 +94,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_call_returns_the_reply_as_json(Stack stack) {
         HttpResponse<String> response = app(stack)
                 .sendAsync(call(stack, "Counter/a/Add", "{\"by\": 2}"))
@@ -106,6 +106,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void the_openapi_document_is_under_the_prefix(Stack stack) {
         assertThat(app(stack).send(app(stack).get("/shop/api/openapi.json").header("Authorization", LOGIN)))
                 .startsWith("200 ")
@@ -114,12 +115,14 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_void_reply_has_no_content(Stack stack) {
         assertThat(send(stack, "Counter/void/Reset", "")).isEqualTo("204 ");
     }
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void an_idempotency_key_is_honored(Stack stack) {
         HttpRequest.Builder add = call(stack, "Counter/once/Add", "{\"by\": 1}").header("Idempotency-Key", "k");
 
@@ -128,18 +131,21 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void an_id_is_decoded_once(Stack stack) {
         assertThat(send(stack, "Counter/a%20b+%C3%A9%3F.json/GetId", "")).isEqualTo("200 \"a b+é?.json\"");
     }
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void the_applications_controller_takes_precedence(Stack stack) {
         assertThat(send(stack, "Counter/own/Add", "{\"by\": 1}")).isEqualTo("200 the controller");
     }
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void the_management_port_does_not_serve_the_api(Stack stack) {
         RunningApi app = app(stack);
         for (String root : List.of("", "/shop")) {
@@ -175,6 +181,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void an_anonymous_caller_has_no_principal(Stack stack) {
         assertThat(app(stack).send(app(stack).post(ENTITIES + "Counter/public/Get", "")))
                 .isEqualTo("200 0");
@@ -182,6 +189,7 @@ class SecuredApiTest {
     }
 
     @Test
+    @Tag("slow")
     void a_token_filter_that_skips_the_second_dispatch_does_not_hide_the_reply() {
         RunningApi app = app(Stack.SERVLET);
         var response = app.sendAsync(app.post(ENTITIES + "Gate/token/Pass?token=valid", ""));
@@ -193,6 +201,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_form_is_refused_even_if_a_filter_has_read_it(Stack stack) {
         HttpRequest.Builder form =
                 call(stack, "Counter/form/Reset", "a=b").setHeader("Content-Type", "application/x-www-form-urlencoded");
@@ -202,6 +211,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_large_body_is_refused_before_it_has_arrived(Stack stack) throws IOException {
         RunningApi app = app(stack);
         int port = app.get("/").build().uri().getPort();
@@ -219,6 +229,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_preflight_from_a_listed_origin_is_accepted(Stack stack) {
         HttpResponse<String> response = preflight(stack, SecuredApplication.ORIGIN);
 
@@ -229,6 +240,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_preflight_from_another_origin_is_refused(Stack stack) {
         assertThat(describe(preflight(stack, "https://other.example.com")))
                 .startsWith("403 ")
@@ -237,6 +249,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void slow_entities_hold_no_server_threads(Stack stack) {
         List<String> ids = IntStream.range(0, 3 * SERVER_THREADS)
                 .mapToObj(i -> "slow" + stack + i)
@@ -253,6 +266,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void the_apis_timeout_applies_instead_of_the_containers(Stack stack) {
         HttpRequest.Builder call = call(stack, "Gate/never/Pass", "").header("Muster-Timeout-Ms", "2500");
 
@@ -264,6 +278,7 @@ class SecuredApiTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void a_watch_sends_the_current_reply_and_then_changes(Stack stack) throws Exception {
         try (Stream<String> watch = watch(stack, "watched")) {
             Iterator<String> values = watch.iterator();
@@ -278,6 +293,7 @@ class SecuredApiTest {
     @ParameterizedTest
     @EnumSource
     @Order(Integer.MAX_VALUE)
+    @Tag("slow")
     void a_shutdown_ends_watches_and_finishes_calls(Stack stack) throws Exception {
         try (Stream<String> watch = watch(stack, "closing")) {
             Iterator<String> values = watch.iterator();
