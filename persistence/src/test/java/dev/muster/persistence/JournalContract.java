@@ -236,6 +236,22 @@ public abstract class JournalContract {
     }
 
     @Test
+    void rejects_each_of_several_unserializable_writes_as_a_whole() {
+        TestKit answers = tellWrite(
+                List.of(atomic(event(6, "a-6"), event(7, new Object())), atomic(event(8, new Object())), single(9)));
+
+        answers.expectMsgEquals(JournalProtocol.WriteMessagesSuccessful$.MODULE$);
+        for (long sequenceNr = 6; sequenceNr <= 8; sequenceNr++) {
+            assertThat(answers.expectMsgClass(WriteMessageRejected.class)
+                            .message()
+                            .sequenceNr())
+                    .isEqualTo(sequenceNr);
+        }
+        answers.expectMsgClass(WriteMessageSuccess.class);
+        assertThat(replayed(6, ALL, ALL, 9)).containsExactly(9L);
+    }
+
+    @Test
     void stores_events_through_their_serializer() {
         ProbePayload payload = new ProbePayload(receiver.getRef());
 

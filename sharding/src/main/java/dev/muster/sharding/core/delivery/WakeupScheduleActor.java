@@ -139,8 +139,9 @@ public final class WakeupScheduleActor extends AbstractActor {
 
     /** Finds out whether a shard has a stored schedule, without acquiring its fence. */
     public static CompletableFuture<Boolean> isStored(ActorSystem system, String typeName, int shard) {
-        return SystemStore.of(system)
-                .loadSnapshot(persistenceId(typeName, shard))
+        // As a stage, so that a store that cannot be opened fails the future and not the calling actor.
+        return CompletableFuture.completedFuture(persistenceId(typeName, shard))
+                .thenCompose(id -> SystemStore.of(system).loadSnapshot(id))
                 .thenApply(Optional::isPresent);
     }
 

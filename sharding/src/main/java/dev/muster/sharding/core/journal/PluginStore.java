@@ -127,7 +127,7 @@ public final class PluginStore implements Store {
 
     /** Throws {@link IllegalArgumentException} if the actor system has no durable state store. */
     @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
-    private DurableStateUpdateStore<Object> getOrStartStatePlugin() {
+    DurableStateUpdateStore<Object> getOrStartStatePlugin() {
         DurableStateUpdateStore<Object> plugin = statePlugin;
         if (plugin == null) {
             plugin = DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");

@@ -60,6 +60,18 @@ public final class SystemStore implements Extension {
         return store;
     }
 
+    /**
+     * Checks that the store has durable states, and returns this object.
+     *
+     * @throws IllegalArgumentException if it uses plugins and the actor system has none for durable states
+     */
+    public SystemStore requireStates() {
+        if (store instanceof PluginStore plugins) {
+            plugins.getOrStartStatePlugin();
+        }
+        return this;
+    }
+
     /** Opens the journal of a persistence id for one recovery and the writes that follow it. */
     public JournalSession openJournal(String persistenceId) {
         return new JournalSession(this, persistenceId);

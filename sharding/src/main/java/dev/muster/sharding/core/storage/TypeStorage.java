@@ -29,7 +29,7 @@ public record TypeStorage(
             return new EventStorage(entity, this, SystemStore.of(system));
         }
         return protocol.isDurable()
-                ? new StateStorage(entity, this, SystemStore.of(system), Platform.of(system))
+                ? new StateStorage(entity, this, SystemStore.of(system).requireStates(), Platform.of(system))
                 : EntityStorage.NONE;
     }
 
