@@ -10,6 +10,7 @@ import java.util.SortedSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks backward compatibility: each module's {@code api.txt} lists its public API, and no listed signature may be
@@ -72,12 +73,17 @@ class ApiTest {
             "dev.muster.micrometer",
             "dev.muster.spring.Entities",
             "dev.muster.spring.EntityComponent",
+            "dev.muster.spring.MusterRequests",
             "dev.muster.spring.NodeCustomizer",
             "dev.muster.spring.test.AutoConfigureTestNode",
             "dev.muster.spring.test.MusterTest",
             "dev.muster.faults",
             "dev.muster.testkit",
-            "dev.muster.testkit.history"));
+            "dev.muster.testkit.history",
+            "dev.muster.testkit.process.CallTimeoutException",
+            "dev.muster.testkit.process.ProcessGoneException",
+            "dev.muster.testkit.process.ProcessPausedException",
+            "dev.muster.testkit.process.RemoteCallException"));
 
     @ParameterizedTest
     @CsvSource({
@@ -108,6 +114,34 @@ class ApiTest {
                         "%s lacks new public signatures. If they are meant for users, add them with: %s",
                         file, UPDATE_COMMAND)
                 .containsAll(present);
+    }
+
+    /** Only the names of these classes are promised, so {@code api.txt} does not list their members. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "dev.muster.membership.downing.Replay",
+                "dev.muster.membership.internal.MusterDowning",
+                "dev.muster.membership.internal.SwimFailureDetector",
+                "dev.muster.membership.lease.MusterDowning",
+                "dev.muster.membership.swim.SwimFailureDetector",
+                "dev.muster.persistence.cassandra.CassandraEventLog",
+                "dev.muster.persistence.cassandra.CassandraJournal",
+                "dev.muster.persistence.cassandra.CassandraSnapshotStore",
+                "dev.muster.persistence.cassandra.CassandraStateStore",
+                "dev.muster.persistence.ctl.StoreCtl",
+                "dev.muster.persistence.postgresql.PostgresqlEventLog",
+                "dev.muster.persistence.postgresql.PostgresqlJournal",
+                "dev.muster.persistence.postgresql.PostgresqlSnapshotStore",
+                "dev.muster.persistence.postgresql.PostgresqlStateStore",
+                "dev.muster.persistence.sqlite.SqliteEventLog",
+                "dev.muster.persistence.sqlite.SqliteJournal",
+                "dev.muster.persistence.sqlite.SqliteSnapshotStore",
+                "dev.muster.persistence.sqlite.SqliteStateStore",
+                "dev.muster.sharding.threads.CoalescingExecutorConfigurator"
+            })
+    void a_class_that_settings_or_commands_name_keeps_its_name(String name) throws ClassNotFoundException {
+        assertThat(Class.forName(name, false, getClass().getClassLoader())).isPublic();
     }
 
     @Test
