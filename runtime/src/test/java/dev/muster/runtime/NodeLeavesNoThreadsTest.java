@@ -17,9 +17,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.stream.javadsl.JavaFlowSupport;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("real-time")
 class NodeLeavesNoThreadsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
