@@ -86,18 +86,14 @@ class ArchitectureTest {
         assertThat(cores_read_no_clock(marked).evaluate(impure).hasViolation()).isTrue();
     }
 
-    /** Packages that contain types used in the public API are not listed, because other modules may depend on them. */
+    /**
+     * Packages that contain types used in the public API are not listed, because other modules may depend on them.
+     * {@link ShardingLayersTest} covers {@code sharding}.
+     */
     @ParameterizedTest
     @CsvSource({
         "membership, phi",
         "membership, lease",
-        "sharding, core.entity",
-        "sharding, core.behavior",
-        "sharding, core.storage",
-        "sharding, foundation.request",
-        "sharding, cluster.routing",
-        "sharding, cluster.transport",
-        "sharding, foundation.codec",
         "crdt, keyspace",
         "crdt, replication",
         "crdt, presence",
@@ -171,32 +167,9 @@ class ArchitectureTest {
     @ParameterizedTest
     @ValueSource(strings = {"membership", "sharding", "crdt", "persistence", "runtime", "faults"})
     void the_packages_of_a_module_depend_in_one_direction(String module) {
-        slices().matching("dev.muster." + module + (module.equals("sharding") ? ".(**)" : ".(*).."))
+        slices().matching("dev.muster." + module + ".(*)..")
                 .should()
                 .beFreeOfCycles()
-                .check(MUSTER);
-    }
-
-    /**
-     * A request flows from routing to transport or to an entity, and those packages must not refer back to their
-     * callers.
-     */
-    @ParameterizedTest
-    @CsvSource({
-        "cluster.transport, cluster.routing",
-        "cluster.transport, core.entity",
-        "core.entity, cluster.routing",
-        "core.entity, cluster.transport",
-        "core.entity, cluster.placement",
-        "cluster.placement, cluster.routing"
-    })
-    void sharding_packages_have_none_of_the_forbidden_dependencies(String lower, String unknown) {
-        noClasses()
-                .that()
-                .resideInAPackage("dev.muster.sharding." + lower)
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("dev.muster.sharding." + unknown)
                 .check(MUSTER);
     }
 

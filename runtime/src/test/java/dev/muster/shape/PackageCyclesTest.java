@@ -2,38 +2,29 @@ package dev.muster.shape;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that no module has a dependency cycle between its packages. The root package of each module is excluded,
- * because it holds the API, which both uses and is used by the other packages. The test reads source files, because no
- * module has all the others on its class path.
+ * because it holds the API, which both uses and is used by the other packages.
  */
 class PackageCyclesTest {
-    private static final String CAPABILITY = "dev\\.muster\\.(sharding(?:\\.[a-z]+){2}|[a-z]+\\.[a-z0-9]+)[.;]";
+    private static final String CAPABILITY = "dev\\.muster\\.([a-z]+\\.[a-z0-9]+)[.;]";
     private static final Pattern OWN = Pattern.compile("(?m)^package " + CAPABILITY);
     private static final Pattern USED = Pattern.compile("(?m)^import (?:static )?" + CAPABILITY);
-    private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
 
     @Test
-    void there_are_no_cycles_between_packages() throws IOException {
-        Map<String, Set<String>> uses = usesIn(Path.of(".."));
+    void there_are_no_cycles_between_packages() {
+        Map<String, Set<String>> uses = findUses();
 
-        assertThat(uses.get("sharding.cluster.routing")).contains("sharding.cluster.transport");
+        assertThat(uses.get("sharding.cluster")).contains("sharding.core");
         assertThat(uses).containsKeys("simulation.downing", "testkit.process", "samples.demo", "benchmarks.load");
         assertThat(circlesOf(uses)).isEmpty();
     }
@@ -60,10 +51,10 @@ class PackageCyclesTest {
         return rest;
     }
 
-    private static Map<String, Set<String>> usesIn(Path repository) throws IOException {
+    private static Map<String, Set<String>> findUses() {
         Map<String, Set<String>> uses = new TreeMap<>();
-        for (Path source : mainSources(repository)) {
-            String text = Files.readString(source);
+        for (MainSource source : MainSource.ALL) {
+            String text = source.text();
             Matcher own = OWN.matcher(text);
             if (own.find()) {
                 Set<String> used = uses.computeIfAbsent(own.group(1), any -> new TreeSet<>());
@@ -72,24 +63,5 @@ class PackageCyclesTest {
             }
         }
         return uses;
-    }
-
-    /**
-     * Lists the main sources of all modules. Avoids {@code target}, where other tests create and delete files
-     * concurrently.
-     */
-    private static List<Path> mainSources(Path repository) throws IOException {
-        List<Path> sources = new ArrayList<>();
-        for (MatchResult module : MODULE.matcher(Files.readString(repository.resolve("pom.xml")))
-                .results()
-                .toList()) {
-            Path main = repository.resolve(module.group(1)).resolve("src/main/java");
-            if (Files.isDirectory(main)) {
-                try (Stream<Path> files = Files.walk(main)) {
-                    files.filter(file -> file.toString().endsWith(".java")).forEach(sources::add);
-                }
-            }
-        }
-        return sources;
     }
 }

@@ -115,8 +115,8 @@ public final class WakeupScheduleActor extends AbstractActor {
     }
 
     private WakeupScheduleActor(
-            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasWorkflows) {
-        this.interruptedCalls = hasWorkflows ? new InterruptedCalls(schedule) : null;
+            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasProcesses) {
+        this.interruptedCalls = hasProcesses ? new InterruptedCalls(schedule) : null;
         this.typeName = typeName;
         this.persistenceId = persistenceId(typeName, shard);
         this.journal = SystemStore.of(getContext().getSystem()).openJournal(persistenceId);
@@ -131,10 +131,10 @@ public final class WakeupScheduleActor extends AbstractActor {
      * @param activationPermits limits the number of pending activations of this entity type on this node
      */
     public static Props props(
-            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasWorkflows) {
+            String typeName, int shard, Consumer<String> activator, Semaphore activationPermits, boolean hasProcesses) {
         return Props.create(
                 WakeupScheduleActor.class,
-                () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits, hasWorkflows));
+                () -> new WakeupScheduleActor(typeName, shard, activator, activationPermits, hasProcesses));
     }
 
     /** Finds out whether a shard has a stored schedule, without acquiring its fence. */

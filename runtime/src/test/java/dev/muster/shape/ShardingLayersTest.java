@@ -1,0 +1,189 @@
+package dev.muster.shape;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Lists the allowed dependencies on the internal packages of {@code sharding}. Anything that is not listed is
+ * forbidden, so a new package needs a line here. All code may use the API in the root package.
+ */
+class ShardingLayersTest {
+    private static final String ROOT = "sharding";
+
+    /** What each package may use, from the lowest layer up. {@code group.*} stands for all packages of a group. */
+    private static final Map<String, List<String>> PACKAGES = parse("""
+            spi:
+            foundation.schema:
+            foundation.codec:        spi foundation.schema
+            foundation.json:         foundation.codec foundation.schema
+            foundation.observation:  foundation.codec
+            foundation.threads:      foundation.codec
+            foundation.request:      foundation.codec foundation.observation foundation.threads
+            foundation.watch:        foundation.codec foundation.request
+            foundation.subscription: foundation.codec foundation.request foundation.threads foundation.watch
+            threads:                 foundation.threads
+            core.lifecycle:
+            core.journal:            foundation.*
+            core.delivery:           foundation.* core.journal
+            core.behavior:           foundation.* spi core.delivery
+            core.storage:            foundation.* core.behavior core.delivery core.journal
+            core.entity:             foundation.* core.behavior core.delivery core.journal core.lifecycle core.storage
+            workflow.saga:           spi core.behavior
+            workflow:                foundation.* spi core.behavior core.delivery core.entity workflow.saga
+            cluster.transport:       foundation.*
+            cluster.release:         foundation.* core.journal core.storage workflow
+            cluster.placement:       foundation.* cluster.release
+            cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
+            bridge:                  foundation.* spi core.* workflow.* cluster.*
+            bridge.startup:          foundation.* core.* workflow.* cluster.* bridge
+            testkit.simulation:      foundation.* core.* workflow.* cluster.routing bridge
+            testkit:                 foundation.* spi core.* workflow testkit.simulation
+            """);
+
+    /** What the classes of the root package may use besides {@code spi}. */
+    private static final Map<String, List<String>> ENTRY_POINTS = parse("""
+            EntityKit:     testkit.KitHost
+            ProtocolTable: bridge.TypeProtocols
+            Sharding:      bridge.startup.NodeEntities
+            Wiring:        bridge core.behavior foundation.codec workflow
+            """);
+
+    /** What the other modules, or some of their packages, may use. */
+    private static final Map<String, List<String>> MODULES = parse("""
+            runtime:                bridge bridge.startup cluster.placement cluster.release
+            runtime:                foundation.observation foundation.subscription foundation.threads
+            runtime.ApplicationKit: testkit.simulation
+            runtime.api:            foundation.json foundation.schema
+            runtime.consumer:       testkit.simulation
+            runtime.coordination:   testkit.simulation
+            runtime.durable:        core.journal
+            runtime.kit:            testkit.simulation
+            runtime.store:          core.journal
+            client:                 bridge.RequestJson foundation.json foundation.schema
+            micrometer:             foundation.observation
+            spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
+            spring:                 testkit.simulation.CurrentSimulation
+            benchmarks:             cluster.placement foundation.subscription.TopicEntity
+            """);
+
+    /** Matches the API classes of workflows, their wire names, and the names of their reminders. */
+    private static final Pattern WORKFLOW_USE = Pattern.compile(
+            "dev\\.muster\\.[\\w.]+\\.(Workflow\\w*|ForEachStep|UndoContext)\\b|\"Workflow\\.|\"workflow:");
+
+    @Test
+    void every_dependency_on_an_internal_package_is_listed() {
+        assertThat(MainSource.ALL.stream().flatMap(source -> findForbiddenUses(source).stream()))
+                .isEmpty();
+    }
+
+    @Test
+    void the_list_has_exactly_the_packages_that_contain_classes() {
+        assertThat(MainSource.ALL.stream()
+                        .filter(source -> !source.name().endsWith("package-info"))
+                        .map(MainSource::packageName)
+                        .filter(name -> name.startsWith(ROOT + "."))
+                        .map(ShardingLayersTest::withoutRoot)
+                        .distinct())
+                .containsExactlyInAnyOrderElementsOf(PACKAGES.keySet());
+    }
+
+    @Test
+    void a_package_may_use_only_packages_that_are_listed_before_it() {
+        List<String> remaining = new ArrayList<>(PACKAGES.keySet());
+        PACKAGES.forEach((name, allowed) -> {
+            assertThat(remaining)
+                    .as("the packages from %s up", name)
+                    .noneMatch(upper -> allows(allowed, upper + ".Any"));
+            remaining.remove(name);
+        });
+    }
+
+    @Test
+    void the_foundation_and_the_core_do_not_refer_to_workflows() {
+        assertThat(MainSource.ALL.stream()
+                        .filter(source -> source.name().matches("sharding\\.(foundation|core)\\..*"))
+                        .filter(source -> WORKFLOW_USE.matcher(source.text()).find())
+                        .map(MainSource::name))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "sharding.Entity, sharding.core.behavior.EntityBehavior",
+        "sharding.Sharding, sharding.bridge.startup.StoreChecks",
+        "sharding.foundation.codec.TypeCodec, sharding.workflow.saga.WorkflowState",
+        "sharding.core.entity.Activation, sharding.cluster.routing.ShardRouter",
+        "sharding.cluster.transport.RemoteAsk, sharding.core.entity.Activation",
+        "sharding.unlisted.Any, sharding.foundation.codec.TypeCodec",
+        "runtime.Node, sharding.core.entity.Activation",
+        "runtime.Node, sharding.bridge.unlisted.Any",
+        "runtime.web.Json, sharding.testkit.simulation.Trace",
+        "samples.Any, sharding.spi.EntityRuntime"
+    })
+    void an_unlisted_dependency_is_reported(String user, String used) {
+        MainSource source = new MainSource(Path.of("any"), user, "import dev.muster." + used + ";");
+
+        assertThat(findForbiddenUses(source)).containsExactly(user + " uses " + used);
+    }
+
+    private static List<String> findForbiddenUses(MainSource source) {
+        List<String> allowed = allowedFor(source);
+        return source.usedClasses()
+                .filter(used -> MainSource.packageOf(used).startsWith(ROOT + "."))
+                .filter(used -> !MainSource.packageOf(used).equals(source.packageName()))
+                .filter(used -> !allows(allowed, withoutRoot(used)))
+                .map(used -> source.name() + " uses " + used)
+                .toList();
+    }
+
+    private static List<String> allowedFor(MainSource source) {
+        List<String> allowed = new ArrayList<>();
+        if (source.packageName().equals(ROOT)) {
+            allowed.add("spi");
+            allowed.addAll(ENTRY_POINTS.getOrDefault(withoutRoot(source.name()), List.of()));
+        } else if (source.name().startsWith(ROOT + ".")) {
+            allowed.addAll(PACKAGES.getOrDefault(withoutRoot(source.packageName()), List.of()));
+        } else {
+            MODULES.forEach((user, used) -> {
+                if (isWithin(source.name(), user)) {
+                    allowed.addAll(used);
+                }
+            });
+        }
+        return allowed;
+    }
+
+    /** Returns whether one of the entries is the class, its package or its group. */
+    private static boolean allows(List<String> entries, String className) {
+        return entries.stream()
+                .anyMatch(entry -> entry.endsWith(".*")
+                        ? isWithin(className, MainSource.packageOf(entry))
+                        : entry.equals(className) || entry.equals(MainSource.packageOf(className)));
+    }
+
+    private static boolean isWithin(String name, String prefix) {
+        return (name + ".").startsWith(prefix + ".");
+    }
+
+    private static String withoutRoot(String name) {
+        return name.substring(ROOT.length() + 1);
+    }
+
+    private static Map<String, List<String>> parse(String table) {
+        Map<String, List<String>> rows = new LinkedHashMap<>();
+        table.lines()
+                .map(line -> Pattern.compile("[: ]+").splitAsStream(line).toList())
+                .forEach(words -> rows.computeIfAbsent(words.get(0), any -> new ArrayList<>())
+                        .addAll(words.subList(1, words.size())));
+        return rows;
+    }
+}
