@@ -1,5 +1,7 @@
 package dev.muster.runtime;
 
+import dev.muster.runtime.coordination.Locks;
+import dev.muster.runtime.coordination.Cells;
 import dev.muster.runtime.kit.DeclaredApplication;
 import dev.muster.runtime.kit.GuardedFeed;
 import dev.muster.runtime.kit.GuardedRef;
@@ -47,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The kit takes the builder that the application starts its nodes with, and runs its entities, workflows, reminders,
- * outbox messages and consumers on three simulated nodes. They are run by the same code as on a real node. Only the
- * clock, the threads, the network and the store are replaced, and no port or file is opened. Locks, replicated data and
+ * outbox messages, consumers, locks and cells on three simulated nodes. They are run by the same code as on a real node. Only the
+ * clock, the threads, the network and the store are replaced, and no port or file is opened. Leader elections, replicated data and
  * web pages are not simulated.
  *
  * <p>Nothing happens in the background. The application runs only while the test calls {@link #advance} or
@@ -188,6 +190,26 @@ public final class ApplicationKit implements AutoCloseable {
     }
 
     /**
+     * Returns the locks and semaphores, as {@link Node#locks} does. Code that the application runs, such as a function
+     * passed to {@code pipeBlocking}, gets those of its own node, and loses them when that node fails. The test gets
+     * those of a node that never fails. Waiting for a lock runs the application.
+     *
+     * @throws IllegalStateException if the application does not enable {@link Node.Builder#coordination()}
+     */
+    public Locks locks() {
+        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode()).locks();
+    }
+
+    /**
+     * Returns the cells, as {@link Node#cells} does. Like {@link #locks}, they belong to the caller's node.
+     *
+     * @throws IllegalStateException if the application does not enable {@link Node.Builder#coordination()}
+     */
+    public Cells cells() {
+        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode()).cells();
+    }
+
+    /**
      * Subscribes to a watch, an event feed or a topic of this kit, and collects its elements. This does not run the
      * application; {@link #settle} returns once the subscription has caught up.
      *
@@ -232,6 +254,9 @@ public final class ApplicationKit implements AutoCloseable {
     /**
      * Runs the application for a stretch of virtual time. Time in which nothing is due passes at once.
      *
+     * <p>A test double can call this to make the handler or the blocking call that uses it take that long. The rest of
+     * the application runs in the meantime, and the test's own call returns no earlier than the double does.
+     *
      * @param duration from zero to 100 years
      * @throws AssertionError if an invariant is violated, or another thread has interfered
      */
@@ -261,7 +286,7 @@ public final class ApplicationKit implements AutoCloseable {
         run.requireOpenCluster().faults().enableSomeOf(List.of(kinds.length == 0 ? InjectedFault.values() : kinds));
     }
 
-    /** Stops injecting faults. A node that has crashed still takes its time to restart. */
+    /** Stops injecting faults. A node that has crashed, is paused or has lost its lease still takes its time to recover. */
     public void stopFaults() {
         run.requireOpenCluster().faults().disableAll();
     }

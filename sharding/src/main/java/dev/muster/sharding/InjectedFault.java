@@ -32,5 +32,15 @@ public enum InjectedFault {
     /** A workflow's call to an external service, or a consumer's function, succeeds but appears to have failed. */
     LOST_CALL_RESULT,
     /** All nodes stop and restart with the application's next release, if the test has declared one. */
-    NEXT_RELEASE
+    NEXT_RELEASE,
+    /**
+     * A node stops running for up to 16 seconds, as a request arrives or with a write in flight. After a long pause its
+     * lease has expired, and it may resume when another node already owns its entities.
+     */
+    PAUSE,
+    /**
+     * A node's lease expires while it keeps running, for example between the start and the end of a handler. It gets a
+     * new lease within seven seconds, or else another node takes over its entities and it shuts down later.
+     */
+    LOST_LEASE
 }

@@ -97,7 +97,7 @@ final class SimulatedConsumerHost implements ConsumerHost {
 
     @Override
     public boolean hasLease() {
-        return node.isRunning();
+        return node.hasLease();
     }
 
     @Override

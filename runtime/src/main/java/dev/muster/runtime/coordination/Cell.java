@@ -52,12 +52,12 @@ public final class Cell<T> {
 
     private final EntityRef<CellEntity> entity;
     private final ValueCodec<T> codec;
-    private final BooleanSupplier isNodeStopped;
+    private final CoordinationHost host;
 
-    Cell(EntityRef<CellEntity> entity, ValueCodec<T> codec, BooleanSupplier isNodeStopped) {
+    Cell(EntityRef<CellEntity> entity, ValueCodec<T> codec, CoordinationHost host) {
         this.entity = entity;
         this.codec = codec;
-        this.isNodeStopped = isNodeStopped;
+        this.host = host;
     }
 
     /** Returns the current value, or an empty {@code Optional} if the cell has never been written. */
@@ -134,16 +134,16 @@ public final class Cell<T> {
 
     /** Sends and retries the requests of one public method call, which share a deadline. */
     private final class RetryingCall {
-        private final long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
+        private final long deadlineNanos = host.platform().nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         /** The last failure that left it unknown whether the current request was executed. */
         private @Nullable RuntimeException ambiguousFailure;
 
         boolean isPastDeadline() {
-            return System.nanoTime() - deadlineNanos >= 0;
+            return host.platform().nanoTime() - deadlineNanos >= 0;
         }
 
         CellState.Content read() {
-            if (isNodeStopped.getAsBoolean()) {
+            if (host.isTerminated()) {
                 throw new IllegalStateException("this node has stopped");
             }
             CellState.Content current = askWithRetry(new CellEntity.Read());
@@ -156,7 +156,7 @@ public final class Cell<T> {
 
         boolean tryWrite(CellState.Content newValue) {
             CellState.WriteResult result = askWithRetry(
-                    new CellEntity.Write(ThreadLocalRandom.current().nextLong(), newValue));
+                    new CellEntity.Write(host.platform().random().nextLong(), newValue));
             if (result == CellState.WriteResult.FORGOTTEN && ambiguousFailure != null) {
                 throw ambiguousFailure;
             }
@@ -182,10 +182,10 @@ public final class Cell<T> {
         private void backOffOrThrow(RuntimeException failure) {
             boolean isAmbiguous = failure instanceof AskTimeout || failure instanceof WriteFailed;
             ambiguousFailure = isAmbiguous ? failure : ambiguousFailure;
-            if (failure instanceof UnserializableMessage || isPastDeadline() || isNodeStopped.getAsBoolean()) {
+            if (failure instanceof UnserializableMessage || isPastDeadline() || host.isTerminated()) {
                 throw ambiguousFailure == null ? failure : ambiguousFailure;
             }
-            BlockingWaits.awaitDone(new CompletableFuture<>(), RETRY_DELAY);
+            BlockingWaits.awaitDone(host.platform().newFuture(), RETRY_DELAY);
         }
     }
 }

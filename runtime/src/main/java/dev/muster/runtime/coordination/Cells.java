@@ -10,12 +10,10 @@ import java.util.function.BooleanSupplier;
  * {@code coordination()} on the node's builder. See {@link Cell} for an example. Thread safe.
  */
 public final class Cells {
-    private final Sharding sharding;
-    private final BooleanSupplier isNodeStopped;
+    private final CoordinationHost host;
 
-    Cells(Sharding sharding, BooleanSupplier isNodeStopped) {
-        this.sharding = sharding;
-        this.isNodeStopped = isNodeStopped;
+    Cells(CoordinationHost host) {
+        this.host = host;
     }
 
     /**
@@ -30,8 +28,8 @@ public final class Cells {
     public <T> Cell<T> get(String name, Class<T> type) {
         Objects.requireNonNull(type, "the type of a cell must not be null");
         return new Cell<>(
-                sharding.entity(CellEntity.class, Coordination.requireValidName(name)),
+                host.entity(CellEntity.class, Coordination.requireValidName(name)),
                 new ValueCodec<>(type),
-                isNodeStopped);
+                host);
     }
 }

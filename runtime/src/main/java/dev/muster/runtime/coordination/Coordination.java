@@ -51,20 +51,28 @@ public final class Coordination {
          * Creates the coordination service for a node that hosts these entity types and has not joined the cluster yet.
          */
         public Coordination attach(ActorSystem<?> system, Sharding sharding) {
-            membership.startTracking(system, sharding);
-            Coordination attached = new Coordination(system, sharding, membership);
+            Coordination attached = attach(new ClusterCoordinationHost(system, sharding, membership));
             CoordinatedShutdown.get(system)
                     .addTask(CoordinatedShutdown.PhaseServiceStop(), "muster-coordination", attached::stop);
             // Covers a coordinated shutdown that was aborted.
             system.classicSystem().registerOnTermination((Runnable) attached::stop);
             return attached;
         }
+
+        Coordination attach(CoordinationHost host) {
+            membership.attach(host);
+            return new Coordination(host);
+        }
+
+        LockMembership membership() {
+            return membership;
+        }
     }
 
-    private Coordination(ActorSystem<?> system, Sharding sharding, LockMembership membership) {
-        this.client = new LockClient(system, sharding, membership);
+    private Coordination(CoordinationHost host) {
+        this.client = new LockClient(host);
         this.locks = new Locks(client);
-        this.cells = new Cells(sharding, () -> system.whenTerminated().isCompleted());
+        this.cells = new Cells(host);
     }
 
     public Locks locks() {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import java.time.Duration;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
@@ -32,16 +33,7 @@ final class LockClient {
     /** The maximum number of locks that one node may hold or wait for. */
     static final int MAX_LOCKS = 100_000;
 
-    private final ActorSystem<?> system;
-    private final Sharding sharding;
-    private final LockMembership membership;
-    private final NodeLease lease;
-    /**
-     * Completes when this node is first granted its lease. No request is sent earlier, because a lock entity on a
-     * member that has not yet seen this node join could mistake it for a terminated node.
-     */
-    private final CompletionStage<Void> whenAdmitted;
-
+    private final CoordinationHost host;
     private final long selfUid;
     private final Map<String, LockSession> sessions = new HashMap<>();
     /** One counter for all locks, so that versions keep increasing after a session is dropped. */
@@ -79,18 +71,14 @@ final class LockClient {
         }
     }
 
-    LockClient(ActorSystem<?> system, Sharding sharding, LockMembership membership) {
-        this.system = system;
-        this.sharding = sharding;
-        this.membership = membership;
-        this.lease = NodeLease.of(system);
-        this.whenAdmitted = lease.granted();
-        this.selfUid = Cluster.get(system).selfUniqueAddress().longUid();
+    LockClient(CoordinationHost host) {
+        this.host = host;
+        this.selfUid = host.selfUid();
     }
 
     /** Returns whether this node definitely still holds the grants that it has not released. */
     boolean areGrantsValid() {
-        return !isStopping && lease.isExclusive();
+        return !isStopping && host.mayHoldLocks();
     }
 
     void requireRunning() {
@@ -105,12 +93,12 @@ final class LockClient {
             throw new Overloaded("this node already holds or waits for " + MAX_LOCKS + " locks, which is the limit");
         }
         LockSession session =
-                sessions.computeIfAbsent(id, unused -> new LockSession(sharding.entity(LockEntity.class, id)));
+                sessions.computeIfAbsent(id, unused -> new LockSession(host.entity(LockEntity.class, id)));
         if (session.tickets.size() >= MAX_CLAIMS_PER_LOCK) {
             throw new Overloaded(MAX_CLAIMS_PER_LOCK + " callers on this node already hold or wait for [" + id
                     + "], which is the limit");
         }
-        ClaimTicket ticket = new ClaimTicket(id, ++version, new CompletableFuture<>(), new CompletableFuture<>());
+        ClaimTicket ticket = new ClaimTicket(id, ++version, host.platform().newFuture(), host.platform().newFuture());
         session.tickets.put(ticket.claimNumber(), ticket);
         session.confirmationWaiters.put(ticket.claimNumber(), ticket.decided());
         applyOutputs(
@@ -128,7 +116,7 @@ final class LockClient {
         if (session == null || session.tickets.remove(ticket.claimNumber()) == null) {
             return CompletableFuture.completedFuture(true);
         }
-        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = host.platform().newFuture();
         session.confirmationWaiters.values().removeIf(CompletableFuture::isDone);
         session.confirmationWaiters.put(++version, released);
         applyOutputs(session, session.claims.removeClaim(ticket.claimNumber(), version));
@@ -141,9 +129,9 @@ final class LockClient {
      */
     void releaseAndWait(ClaimTicket ticket) {
         CompletableFuture<Boolean> released = releaseAsync(ticket);
-        long deadlineNanos = System.nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
+        long deadlineNanos = host.platform().nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         while (!BlockingWaits.awaitDone(released, BlockingWaits.LEASE_CHECK_INTERVAL)) {
-            if (!lease.isExclusive() || BlockingWaits.isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
+            if (!host.mayHoldLocks() || BlockingWaits.isInterrupted() || host.platform().nanoTime() - deadlineNanos >= 0) {
                 released.complete(false);
             }
         }
@@ -164,7 +152,11 @@ final class LockClient {
         }
         return session.holderUid == selfUid
                 ? "it is held by this node, and is not reentrant"
-                : "it is held by " + membership.describeNode(session.holderUid);
+                : "it is held by " + describeNode(session.holderUid);
+    }
+
+    private String describeNode(long nodeUid) {
+        return host.findAddress(nodeUid).orElse("a node that is not a member");
     }
 
     /** Returns all claims that this node holds or waits for. */
@@ -180,7 +172,7 @@ final class LockClient {
                         claim.isGranted() ? claim.token() : null,
                         claim.isGranted() || session.holderUid == 0
                                 ? null
-                                : membership.describeNode(session.holderUid)));
+                                : describeNode(session.holderUid)));
             }
         });
         return openClaims;
@@ -218,19 +210,18 @@ final class LockClient {
 
     /**
      * Sends a request after its delay, on another thread, so that sharding is never called while this monitor is held.
+     * No request is sent before the node is admitted, because a lock entity on a member that has not yet seen this node
+     * join could mistake it for a terminated node.
      */
     private void scheduleRequest(LockSession session, NodeClaims.SendRequest request) {
-        if (system.whenTerminated().isCompleted()) {
+        if (host.isTerminated()) {
             return;
         }
-        Executor executor = request.delayMillis() == 0
-                ? system.executionContext()
-                : CompletableFuture.delayedExecutor(
-                        request.delayMillis(), TimeUnit.MILLISECONDS, system.executionContext());
+        Executor executor = host.executorAfter(Duration.ofMillis(request.delayMillis()));
         Request<LockEntity, LockGrants> message = request.isPoll()
                 ? new LockEntity.Poll(selfUid, request.knownToken())
                 : new LockEntity.Update(selfUid, request.version(), request.claims());
-        CompletionStage<?> unused = whenAdmitted
+        CompletionStage<?> unused = host.whenAdmitted()
                 .thenComposeAsync(up -> session.entity.ask(message, Coordination.ATTEMPT_TIMEOUT), executor)
                 .whenComplete((grants, failure) -> onRequestCompleted(session, request, grants, failure));
     }

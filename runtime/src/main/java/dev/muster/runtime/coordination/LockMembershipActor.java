@@ -1,5 +1,7 @@
 package dev.muster.runtime.coordination;
 
+import org.apache.pekko.cluster.Member;
+import java.util.Map;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.LeaseCheckedScope;
 import dev.muster.sharding.Sharding;
@@ -15,7 +17,7 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 
 /**
- * Keeps {@link LockMembership} up to date and determines which nodes have terminated.
+ * Tracks the cluster's members, and reports to {@link LockMembership} which nodes have terminated.
  *
  * <p>A node with a claim can be unknown here for two reasons: it was removed long ago, or its join event has not
  * arrived yet. The node was up when it made the claim, so every member that hosts entities already had it in its gossip
@@ -23,9 +25,9 @@ import org.apache.pekko.cluster.ClusterEvent;
  * removed.
  */
 final class LockMembershipActor extends AbstractActor {
+    private final Map<Long, Member> membersByUid;
     private final LockMembership membership;
     private final NodeLease lease;
-    private final Sharding sharding;
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final Set<Long> uidsBeingChecked = new HashSet<>();
     /** The nodes for which a cluster state has been requested, in the order in which the replies will arrive. */
@@ -35,10 +37,10 @@ final class LockMembershipActor extends AbstractActor {
 
     private record NodeTerminated(long nodeUid) {}
 
-    LockMembershipActor(LockMembership membership, NodeLease lease, Sharding sharding) {
+    LockMembershipActor(Map<Long, Member> membersByUid, LockMembership membership, NodeLease lease) {
+        this.membersByUid = membersByUid;
         this.membership = membership;
         this.lease = lease;
-        this.sharding = sharding;
     }
 
     @Override
@@ -49,8 +51,8 @@ final class LockMembershipActor extends AbstractActor {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(ClusterEvent.MemberRemoved.class, event -> onMemberRemoved(LockMembership.uidOf(event.member())))
-                .match(ClusterEvent.MemberEvent.class, event -> membership.putMember(event.member()))
+                .match(ClusterEvent.MemberRemoved.class, event -> onMemberRemoved(uidOf(event.member())))
+                .match(ClusterEvent.MemberEvent.class, event -> membersByUid.put(uidOf(event.member()), event.member()))
                 .match(CheckTermination.class, checkTermination -> startTerminationCheck(checkTermination.nodeUid()))
                 .match(
                         ClusterEvent.CurrentClusterState.class,
@@ -60,7 +62,7 @@ final class LockMembershipActor extends AbstractActor {
     }
 
     private void onMemberRemoved(long nodeUid) {
-        membership.removeMember(nodeUid);
+        membersByUid.remove(nodeUid);
         startTerminationCheck(nodeUid);
     }
 
@@ -78,7 +80,7 @@ final class LockMembershipActor extends AbstractActor {
      */
     private void onClusterState(long nodeUid, ClusterEvent.CurrentClusterState state) {
         Set<Long> memberUids = new HashSet<>();
-        state.getMembers().forEach(member -> memberUids.add(LockMembership.uidOf(member)));
+        state.getMembers().forEach(member -> memberUids.add(uidOf(member)));
         if (memberUids.contains(nodeUid)
                 || !memberUids.contains(cluster.selfUniqueAddress().longUid())) {
             uidsBeingChecked.remove(nodeUid);
@@ -93,14 +95,12 @@ final class LockMembershipActor extends AbstractActor {
                         lease.othersEnded().thenRun(() -> self.tell(new NodeTerminated(nodeUid), ActorRef.noSender())));
     }
 
-    /**
-     * Notifies the subscribed lock entities. A lost notification is harmless, because their poll timers have the same
-     * effect.
-     */
     private void onNodeTerminated(long nodeUid) {
         uidsBeingChecked.remove(nodeUid);
-        membership
-                .markTerminated(nodeUid)
-                .forEach(id -> sharding.entity(LockEntity.class, id).ask(new LockEntity.Wake()));
+        membership.onTerminated(nodeUid);
+    }
+
+    private static long uidOf(Member member) {
+        return member.uniqueAddress().longUid();
     }
 }

@@ -1,5 +1,9 @@
 package dev.muster.runtime.kit;
 
+import java.util.Optional;
+import java.util.Map;
+import java.util.LinkedHashMap;
+import dev.muster.runtime.coordination.SimulatedCoordination;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.muster.runtime.StartFailure;
@@ -18,6 +22,7 @@ public final class DeclaredApplication implements SimulatedApplication {
     private final NodeDeclarations declarations;
     private final Config config;
     private final SimulatedConsumers consumers;
+    private final Map<SimulatedNode, SimulatedCoordination> coordinationByNode = new LinkedHashMap<>();
 
     /**
      * Reads the application's settings.
@@ -49,7 +54,30 @@ public final class DeclaredApplication implements SimulatedApplication {
     public List<EntityType<?>> entityTypes(SimulatedNode node) {
         List<EntityType<?>> types = new ArrayList<>(declarations.entityTypes());
         types.addAll(consumers.entityTypes(node));
+        if (declarations.hasCoordination()) {
+            SimulatedCoordination coordination = new SimulatedCoordination(node);
+            coordinationByNode.put(node, coordination);
+            types.addAll(coordination.entityTypes());
+        }
         return types;
+    }
+
+    /**
+     * Returns the locks and cells of a node.
+     *
+     * @throws IllegalStateException if the node's release does not enable them
+     */
+    public static SimulatedCoordination coordinationOf(SimulatedNode node) {
+        SimulatedCoordination coordination = ((DeclaredApplication) node.application()).coordinationByNode.get(node);
+        if (coordination == null) {
+            throw new IllegalStateException("locks and cells need coordination() on the application's builder");
+        }
+        return coordination;
+    }
+
+    @Override
+    public void onNodeRemoved(SimulatedNode node) {
+        coordinationByNode.values().forEach(coordination -> coordination.onNodeRemoved(node.id().uid()));
     }
 
     @Override

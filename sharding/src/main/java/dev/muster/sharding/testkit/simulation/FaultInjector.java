@@ -26,11 +26,6 @@ import java.util.function.Predicate;
 public final class FaultInjector {
     private static final double MIN_RATE = 0.02;
     private static final double MAX_RATE = 0.25;
-    /** Scales the rate of faults that disturb many entities at once. */
-    private static final double WIDE_FAULT_FACTOR = 0.2;
-
-    private static final Set<InjectedFault> WIDE_FAULTS = EnumSet.of(
-            InjectedFault.CRASH, InjectedFault.HAND_OFF, InjectedFault.FULL_RESTART, InjectedFault.NEXT_RELEASE);
 
     private final long seed;
     private final Predicate<Strike> isAllowed;
@@ -59,9 +54,18 @@ public final class FaultInjector {
             InjectedFault kind = kinds.get(index);
             if (draw("is enabled", kind.name()) < 0.5 || index == certain) {
                 double rate = logUniform(draw("rate", kind.name()), MIN_RATE, MAX_RATE);
-                rates.put(kind, WIDE_FAULTS.contains(kind) ? rate * WIDE_FAULT_FACTOR : rate);
+                rates.put(kind, rate * rateFactorOf(kind));
             }
         }
+    }
+
+    /** Lowers the rate of faults that disturb many entities at once, and more so if they have many opportunities. */
+    private static double rateFactorOf(InjectedFault kind) {
+        return switch (kind) {
+            case CRASH, HAND_OFF, FULL_RESTART, NEXT_RELEASE, PAUSE -> 0.2;
+            case LOST_LEASE -> 0.05;
+            default -> 1;
+        };
     }
 
     public boolean isEnabled() {

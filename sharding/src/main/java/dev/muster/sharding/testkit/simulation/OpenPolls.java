@@ -41,7 +41,7 @@ final class OpenPolls {
         boolean isParked() {
             return mayBeParked
                     && owner != null
-                    && owner.isRunning()
+                    && owner.isHealthy()
                     && owner.findActivation(source.type(), source.id())
                             .filter(Activation::isWatched)
                             .isPresent();

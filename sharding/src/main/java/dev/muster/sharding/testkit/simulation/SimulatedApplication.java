@@ -21,6 +21,9 @@ public interface SimulatedApplication {
     /** Is called when a node that hosts entities has started. */
     default void onNodeStarted(SimulatedNode node) {}
 
+    /** Is called when the cluster has removed a node, which by then has stopped or can never hold a lease again. */
+    default void onNodeRemoved(SimulatedNode node) {}
+
     /** Describes the work outside of entities that is not finished, such as events that a consumer has not handled. */
     default List<String> describeUnfinishedWork() {
         return List.of();

@@ -1,5 +1,7 @@
 package dev.muster.sharding.testkit.simulation;
 
+import java.util.function.Predicate;
+import java.util.Optional;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * the store, and crashes and restarts the nodes.
  *
  * <p>Membership and placement are not simulated. The seed assigns each entity to a node for the whole run, and a node
- * that crashes is replaced in the same position after a failover time. To its entities, that is the same as moving to a
+ * that crashes or stays without a lease is replaced in the same position after a failover time. To its entities, that is the same as moving to a
  * survivor. Not thread safe.
  */
 public final class SimulatedCluster implements AutoCloseable {
@@ -39,10 +41,16 @@ public final class SimulatedCluster implements AutoCloseable {
     private final Trace trace;
     private final Latencies latencies;
     private final SimulatedNetwork network = new SimulatedNetwork(this);
+    private final NodeOutages outages = new NodeOutages(this);
     private final SimulatedStore store;
     private final List<Position> positions = new ArrayList<>();
     /** The test's nodes, one for each release. Earlier ones remain, because the test may still use their references. */
     private final List<SimulatedNode> testNodes = new ArrayList<>();
+
+    /** The nodes that were replaced while they were running. */
+    private final List<SimulatedNode> replacedNodes = new ArrayList<>();
+    /** The names of the nodes that have not been removed, by uid. */
+    private final Map<Long, String> memberNames = new HashMap<>();
 
     private final Map<SimulatedApplication, ProtocolTable> protocolTables = new HashMap<>();
     private final Queue<ForeignAction> foreignActions = new ConcurrentLinkedQueue<>();
@@ -52,6 +60,8 @@ public final class SimulatedCluster implements AutoCloseable {
     private SimulatedApplication application;
     private @Nullable SimulatedApplication nextRelease;
     private Runnable afterStep = () -> {};
+    private Predicate<SimulatedNode> leaseCheck = SimulatedNode::hasLease;
+    private @Nullable RunningTask runningTask;
     private long lastUid;
     private long lastSweepNanos;
     private boolean isClosed;
@@ -76,6 +86,9 @@ public final class SimulatedCluster implements AutoCloseable {
         SimulatedNode node;
     }
 
+    /** The node whose task is on the stack, and the token of the run of the loop that started it. */
+    private record RunningTask(SimulatedNode node, Object threadToken) {}
+
     private record ForeignAction(String description, Runnable action) {}
 
     public SimulatedCluster(SimulatedApplication application, long seed, FaultInjector faults, Options options) {
@@ -92,13 +105,19 @@ public final class SimulatedCluster implements AutoCloseable {
         scheduler.setAfterStep(this::finishStep);
         scheduler.setCanPostponeHeartbeats(() -> subscribingNodes().stream()
                 .allMatch(node -> node.openPolls().findLaggingSources().isEmpty()));
-        testNodes.add(new SimulatedNode(this, SimulatedNode.TEST_INDEX, ++lastUid, application));
+        testNodes.add(newMember(SimulatedNode.TEST_INDEX, application));
         for (int index = 0; index < options.nodeCount(); index++) {
             positions.add(new Position());
         }
         for (int index = 0; index < options.nodeCount(); index++) {
             startNode(index);
         }
+    }
+
+    private SimulatedNode newMember(int index, SimulatedApplication release) {
+        SimulatedNode node = new SimulatedNode(this, index, ++lastUid, release);
+        memberNames.put(lastUid, node.name());
+        return node;
     }
 
     public VirtualScheduler scheduler() {
@@ -133,6 +152,43 @@ public final class SimulatedCluster implements AutoCloseable {
         return running;
     }
 
+    /** Returns the nodes that have been replaced and have not shut down yet. */
+    public List<SimulatedNode> replacedNodes() {
+        replacedNodes.removeIf(node -> !node.isRunning());
+        return List.copyOf(replacedNodes);
+    }
+
+    /** Returns the name of a node, unless it has been removed. A crashed node is removed when it is replaced. */
+    public Optional<String> findMemberName(long nodeUid) {
+        return Optional.ofNullable(memberNames.get(nodeUid));
+    }
+
+    /** Returns the node whose task is the caller, or else the test's node. */
+    public SimulatedNode callingNode() {
+        return runningTask != null && runningTask.threadToken().equals(scheduler.threadToken())
+                ? runningTask.node()
+                : testNode();
+    }
+
+    void runAs(SimulatedNode node, Runnable task) {
+        RunningTask outer = runningTask;
+        runningTask = new RunningTask(node, scheduler.threadToken());
+        try {
+            task.run();
+        } finally {
+            runningTask = outer;
+        }
+    }
+
+    /** Replaces the answer that entities get when they check their node's lease, in order to test a checker. */
+    public void setLeaseCheck(Predicate<SimulatedNode> check) {
+        leaseCheck = check;
+    }
+
+    Predicate<SimulatedNode> leaseCheck() {
+        return leaseCheck;
+    }
+
     /** Sets an action that runs after each step, such as a check of invariants. */
     public void setAfterStep(Runnable action) {
         afterStep = action;
@@ -145,6 +201,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Crashes all nodes and starts them again at once. */
     public void restartAll() {
+        replacedNodes().forEach(SimulatedNode::stop);
         for (int index = 0; index < positions.size(); index++) {
             stopNode(index, 0);
         }
@@ -152,7 +209,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Stops all nodes and starts them again with another release. */
     public void switchTo(SimulatedApplication release) {
-        SimulatedNode testNode = new SimulatedNode(this, SimulatedNode.TEST_INDEX, ++lastUid, release); // Validates it.
+        SimulatedNode testNode = newMember(SimulatedNode.TEST_INDEX, release); // Validates it.
         application = release;
         nextRelease = null;
         testNodes.add(testNode);
@@ -173,6 +230,10 @@ public final class SimulatedCluster implements AutoCloseable {
 
     SimulatedNetwork network() {
         return network;
+    }
+
+    NodeOutages outages() {
+        return outages;
     }
 
     List<SimulatedNode> testNodes() {
@@ -204,8 +265,10 @@ public final class SimulatedCluster implements AutoCloseable {
         return positions.get(index).node;
     }
 
-    boolean isAnyNodeDown() {
-        return positions.stream().anyMatch(position -> position.node == null);
+    /** Returns whether a node is down, paused or without a lease, or a replaced one is still running. */
+    boolean isAnyNodeFaulty() {
+        return positions.stream().anyMatch(position -> position.node == null || !position.node.isHealthy())
+                || !replacedNodes().isEmpty();
     }
 
     /** Runs a delivery now, or when the node has restarted. */
@@ -227,6 +290,7 @@ public final class SimulatedCluster implements AutoCloseable {
             crash(node.index(), label, "as a request arrives");
         } else if (faults.strikes(InjectedFault.FULL_RESTART, label)) {
             trace.addFault(label, () -> "all nodes crash");
+            replacedNodes().forEach(SimulatedNode::stop);
             for (int index = 0; index < positions.size(); index++) {
                 stopNode(index, drawFailoverNanos(index));
             }
@@ -236,6 +300,8 @@ public final class SimulatedCluster implements AutoCloseable {
         } else if (gateway != null && faults.strikes(InjectedFault.HAND_OFF, label)) {
             trace.addFault(label, () -> "its shard is handed off");
             gateway.shard().handOff();
+        } else if (node.isHealthy() && faults.strikes(InjectedFault.PAUSE, label)) {
+            outages.pause(node, label, "as a request arrives");
         }
     }
 
@@ -252,27 +318,47 @@ public final class SimulatedCluster implements AutoCloseable {
     }
 
     private void stopNode(int index, long downtimeNanos) {
-        Position position = positions.get(index);
-        SimulatedNode stopped = position.node;
+        SimulatedNode stopped = findRunningNode(index);
         if (stopped == null) {
             return;
         }
-        position.node = null;
-        stopped.gateways().stream()
-                .filter(gateway -> gateway.shardIfStarted() != null)
-                .forEach(gateway -> position.usedTypes.add(gateway.protocol().name()));
+        vacatePosition(stopped);
         stopped.stop();
         scheduler.runAfter(downtimeNanos, () -> {
-            runningNodes().forEach(node -> node.asks().onNodeRemoved(stopped.id()));
-            testNodes.forEach(node -> node.asks().onNodeRemoved(stopped.id()));
+            removeMember(stopped);
             trace.addNote(stopped.name(), () -> "restarts");
             startNode(index);
         });
     }
 
+    /** Gives the entities of a node whose lease has expired to a new node, and leaves the old one running. */
+    void replace(SimulatedNode node) {
+        vacatePosition(node);
+        replacedNodes.add(node);
+        removeMember(node);
+        trace.addNote(node.name(), () -> "is removed from the cluster, and a successor takes over its entities");
+        startNode(node.index());
+    }
+
+    private void vacatePosition(SimulatedNode node) {
+        Position position = positions.get(node.index());
+        position.node = null;
+        node.gateways().stream()
+                .filter(gateway -> gateway.shardIfStarted() != null)
+                .forEach(gateway -> position.usedTypes.add(gateway.protocol().name()));
+    }
+
+    private void removeMember(SimulatedNode removed) {
+        memberNames.remove(removed.id().uid());
+        for (SimulatedNode node : subscribingNodes()) {
+            node.whenAwake(() -> node.asks().onNodeRemoved(removed.id()));
+        }
+        application.onNodeRemoved(removed);
+    }
+
     private void startNode(int index) {
         Position position = positions.get(index);
-        SimulatedNode node = new SimulatedNode(this, index, ++lastUid, application);
+        SimulatedNode node = newMember(index, application);
         position.node = node;
         node.gateways().stream()
                 .filter(gateway ->
@@ -294,7 +380,12 @@ public final class SimulatedCluster implements AutoCloseable {
 
     /** Runs an action in a step of its own, without advancing the clock. Until then, it counts as in flight. */
     public void submit(Runnable action) {
-        latencies.transmitUnordered(0, action);
+        submitAfter(Duration.ZERO, action);
+    }
+
+    /** Runs an action after a delay, during which it counts as in flight. */
+    public void submitAfter(Duration delay, Runnable action) {
+        latencies.transmitUnordered(delay.toNanos(), action);
     }
 
     /** Returns whether a message, a store operation or a submitted action is under way. */
@@ -352,6 +443,7 @@ public final class SimulatedCluster implements AutoCloseable {
     public void close() {
         if (!isClosed) {
             runningNodes().forEach(SimulatedNode::stop);
+            replacedNodes().forEach(SimulatedNode::stop);
             testNodes.forEach(SimulatedNode::stop);
             isClosed = true;
             actorSystem.release();

@@ -120,6 +120,6 @@ final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
 
     @Override
     public boolean hasLease() {
-        return node.isRunning();
+        return node.checkLease();
     }
 }

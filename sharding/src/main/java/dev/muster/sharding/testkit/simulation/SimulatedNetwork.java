@@ -96,8 +96,9 @@ final class SimulatedNetwork {
             replyTo.fail(ReplyStatus.UNSERIALIZABLE, String.valueOf(unserializable.getMessage()));
             return;
         }
-        SimulatedNode owner = cluster.findRunningNode(
-                cluster.nodeIndexOf(new EntityName(delivery.entityType(), delivery.entityId())));
+        int position = cluster.nodeIndexOf(new EntityName(delivery.entityType(), delivery.entityId()));
+        // A replaced node has not learned of its removal, so it still routes to its own entities.
+        SimulatedNode owner = origin.node().index() == position ? origin.node() : cluster.findRunningNode(position);
         if (owner != null) {
             replyTo.markSentTo(owner.id());
         }
@@ -128,7 +129,7 @@ final class SimulatedNetwork {
     }
 
     /** Returns whether the test or the application has done something recently, as opposed to only polling. */
-    private boolean isRecentlyActive() {
+    boolean isRecentlyActive() {
         VirtualScheduler scheduler = cluster.scheduler();
         return scheduler.nanoTime() - Math.max(activeAtNanos, scheduler.outerRunStartNanos())
                 <= POLL_FAULT_WINDOW_NANOS;
@@ -146,21 +147,30 @@ final class SimulatedNetwork {
     private void onArrival(Message message) {
         SimulatedNode sentTo = message.sentTo();
         String receiver = message.delivery().label();
-        if (sentTo != null && sentTo.isRunning() && isExposedToFaults(message)) {
+        if (sentTo != null && sentTo.isRunning() && !sentTo.isRemoved() && isExposedToFaults(message)) {
             cluster.injectClusterFault(sentTo, message.receiver());
         }
         if (sentTo != null && !sentTo.isRunning()) {
             cluster.trace().addNote(receiver, () -> "misses " + message.describe() + ", because its node is down");
             return;
         }
-        cluster.whenRunning(cluster.nodeIndexOf(message.receiver()), owner -> deliver(message, owner));
+        if (sentTo == null) {
+            deliverToOwner(message);
+        } else {
+            sentTo.whenAwake(() -> deliver(message, sentTo));
+        }
         if (message.delivery().key() instanceof OutboxMessageKey
                 && cluster.faults().strikes(InjectedFault.REDELIVERY, receiver)) {
             cluster.latencies().transmitUnordered(cluster.latencies().drawInjectedDelayNanos(receiver), () -> {
                 cluster.trace().addFault(receiver, () -> "a late duplicate of " + message.describe() + " arrives");
-                cluster.whenRunning(cluster.nodeIndexOf(message.receiver()), owner -> deliver(message, owner));
+                deliverToOwner(message);
             });
         }
+    }
+
+    private void deliverToOwner(Message message) {
+        cluster.whenRunning(
+                cluster.nodeIndexOf(message.receiver()), owner -> owner.whenAwake(() -> deliver(message, owner)));
     }
 
     private void deliver(Message message, SimulatedNode owner) {
@@ -208,11 +218,7 @@ final class SimulatedNetwork {
     private void transmitToSender(Message message, Runnable arrival) {
         SimulatedNode node = message.origin().node();
         String replier = message.delivery().label();
-        transmit(message, "a reply from " + replier + " to " + node.name(), () -> {
-            if (node.isRunning()) {
-                arrival.run();
-            }
-        });
+        transmit(message, "a reply from " + replier + " to " + node.name(), () -> node.whenAwake(arrival));
     }
 
     private static String describe(Message message, EncodedReply reply) {

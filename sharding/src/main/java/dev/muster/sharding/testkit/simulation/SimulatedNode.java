@@ -1,5 +1,7 @@
 package dev.muster.sharding.testkit.simulation;
 
+import java.util.Queue;
+import java.util.ArrayDeque;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.store.InMemoryStore;
@@ -60,15 +62,19 @@ import scala.concurrent.ExecutionContext;
 
 /**
  * One incarnation of a node in a simulation, with everything that a real node keeps in memory. When it crashes, its
- * tasks are no longer run and its messages no longer sent, and a new instance takes its place. The test has a node of
- * its own, which hosts no entities and never crashes. Not thread safe.
+ * tasks are no longer run and its messages no longer sent, and a new instance takes its place. It can also be replaced
+ * while it still runs; see {@link NodeOutages}. The test has a node of its own, which hosts no entities and never fails.
+ * Not thread safe.
  */
 public final class SimulatedNode
         implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, WorkflowFeatures {
     /** The index of the test's node. */
     static final int TEST_INDEX = -1;
 
+    private static final long NEVER = Long.MAX_VALUE;
+
     private final SimulatedCluster cluster;
+    private final SimulatedApplication application;
     private final int index;
     private final NodeId id;
     private final ProtocolRegistry protocols;
@@ -83,12 +89,18 @@ public final class SimulatedNode
 
     private final Executor executor = this::submit;
     private final Set<String> retiredTypes;
+    /** The tasks and messages that wait for a pause to end. */
+    private final Queue<Runnable> held = new ArrayDeque<>();
+
     private volatile boolean isRunning = true;
+    private boolean isPaused;
+    private long leaseExpiryNanos = NEVER;
     private @Nullable RunningEntity currentEntity;
 
     SimulatedNode(SimulatedCluster cluster, int index, long uid, SimulatedApplication application) {
         Config config = application.config();
         this.cluster = cluster;
+        this.application = application;
         this.index = index;
         this.id = new NodeId("simulated", index + 2, uid);
         this.protocols = new ProtocolRegistry(config);
@@ -138,12 +150,17 @@ public final class SimulatedNode
         return index;
     }
 
-    NodeId id() {
+    public NodeId id() {
         return id;
     }
 
     public SimulatedCluster cluster() {
         return cluster;
+    }
+
+    /** Returns the release that this node runs. */
+    public SimulatedApplication application() {
+        return application;
     }
 
     ExtendedActorSystem system() {
@@ -175,8 +192,71 @@ public final class SimulatedNode
         return isRunning;
     }
 
+    public boolean isPaused() {
+        return isRunning && isPaused;
+    }
+
+    /** Returns whether the cluster has removed this node, which may nevertheless still be running. */
+    public boolean isRemoved() {
+        return cluster.findMemberName(id.uid()).isEmpty();
+    }
+
+    public boolean hasLease() {
+        return isRunning && scheduler().nanoTime() < leaseExpiryNanos;
+    }
+
+    /** Returns whether the node is running and renews its lease. */
+    boolean isHealthy() {
+        return isRunning && leaseExpiryNanos == NEVER;
+    }
+
+    /**
+     * Answers the lease check of an entity. Each check is an opportunity for the lease to expire, so it can do so between
+     * any two of them, even if no virtual time passes.
+     */
+    boolean checkLease() {
+        RunningEntity entity = currentEntity;
+        if (entity != null
+                && isHealthy()
+                && cluster.network().isRecentlyActive()
+                && cluster.faults().strikes(InjectedFault.LOST_LEASE, entity.label())) {
+            cluster.outages().expireLease(this, entity.label());
+        }
+        return cluster.leaseCheck().test(this);
+    }
+
+    void expireLeaseAfter(long delayNanos) {
+        leaseExpiryNanos = scheduler().nanoTime() + delayNanos;
+    }
+
+    void renewLease() {
+        leaseExpiryNanos = NEVER;
+    }
+
+    void pause() {
+        isPaused = true;
+    }
+
+    void resume() {
+        isPaused = false;
+        for (Runnable next = held.poll(); next != null; next = held.poll()) {
+            Runnable action = next;
+            scheduler().execute(() -> whenAwake(action));
+        }
+    }
+
+    /** Runs an action now, or after the node's pause. It never runs if the node stops first. */
+    void whenAwake(Runnable action) {
+        if (isPaused()) {
+            held.add(action);
+        } else if (isRunning) {
+            action.run();
+        }
+    }
+
     void stop() {
         isRunning = false;
+        held.clear();
         startedShards().forEach(SimulatedShard::stop);
     }
 
@@ -283,9 +363,10 @@ public final class SimulatedNode
     }
 
     private void runUnlessStopped(Runnable task) {
-        if (!isRunning) {
-            return;
-        }
+        whenAwake(() -> cluster.runAs(this, () -> runTask(task)));
+    }
+
+    private void runTask(Runnable task) {
         RunningEntity outer = currentEntity;
         currentEntity = task instanceof RunningEntity entity ? entity : null;
         try {

@@ -51,7 +51,7 @@ public final class SimulatedShard {
     SimulatedShard(SimulatedNode node, EntityTypeContext typeContext) {
         this.node = node;
         this.typeContext = typeContext;
-        this.entities = new LocalEntities(node.system(), typeContext, node, node::isRunning, node.name());
+        this.entities = new LocalEntities(node.system(), typeContext, node, node::checkLease, node.name());
         start();
     }
 
@@ -167,7 +167,7 @@ public final class SimulatedShard {
 
         @Override
         public void preStart() {
-            if (node.isRunning()) {
+            if (node.isRunning() && !node.isRemoved()) {
                 storageActors.start();
                 host = ownHost;
                 isHandingOff = false;

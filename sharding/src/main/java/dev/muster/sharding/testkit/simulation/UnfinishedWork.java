@@ -54,7 +54,7 @@ public final class UnfinishedWork {
 
     private UnfinishedWork(SimulatedCluster cluster) {
         this.cluster = cluster;
-        if (cluster.isAnyNodeDown() || cluster.latencies().isAnythingInFlight()) {
+        if (cluster.isAnyNodeFaulty() || cluster.latencies().isAnythingInFlight()) {
             descriptions.add("messages or store operations are in flight");
         }
         cluster.testNodes().forEach(node -> descriptions.addAll(node.describePendingAsks()));

@@ -1,0 +1,57 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.generator.ownership.GeneratedOwnership;
+import dev.muster.runtime.generator.ownership.OwnershipPath;
+import dev.muster.runtime.generator.ownership.PlantedFault;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checks for stale reads and overlapping lock holders; the package {@code generator.ownership} describes how. */
+class GeneratedOwnershipTest {
+    private static final SeedSearch SEARCH =
+            new SeedSearch(GeneratedOwnership::new, List.<Enum<?>[]>of(OwnershipPath.values()));
+
+    @Test
+    void a_few_generated_workloads_see_one_owner() {
+        assertThat(SEARCH.searchConfiguredRange(40)).isEmpty();
+    }
+
+    @Test
+    @Tag("chaos")
+    void many_generated_workloads_see_one_owner_and_reach_every_rare_path() {
+        assertThat(SEARCH.searchConfiguredRange(10_000)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_checks_find_a_planted_fault(PlantedFault fault) {
+        assertThat(LongStream.rangeClosed(1, 200)
+                        .mapToObj(seed -> findViolation(fault, seed))
+                        .anyMatch(violation -> violation.filter(text -> text.contains(fault.brokenRule())).isPresent()))
+                .as("a seed breaks the rule [%s]", fault.brokenRule())
+                .isTrue();
+    }
+
+    private static Optional<String> findViolation(PlantedFault fault, long seed) {
+        GeneratedOwnership generated = new GeneratedOwnership(seed);
+        try (ApplicationKit app = ApplicationKit.of(generated.node(), seed)) {
+            fault.plantIn(app.run().cluster());
+            generated.run(app, app.run().cluster());
+            return Optional.empty();
+        } catch (AssertionError violation) {
+            return Optional.of(violation.getMessage());
+        }
+    }
+
+    /** Searches from the command line; see {@link SeedSearch#searchAndExit}. */
+    public static void main(String[] arguments) {
+        SEARCH.searchAndExit(arguments);
+    }
+}
