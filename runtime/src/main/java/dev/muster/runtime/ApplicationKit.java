@@ -1,7 +1,7 @@
 package dev.muster.runtime;
 
-import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.coordination.Cells;
+import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.kit.DeclaredApplication;
 import dev.muster.runtime.kit.GuardedFeed;
 import dev.muster.runtime.kit.GuardedRef;
@@ -197,7 +197,8 @@ public final class ApplicationKit implements AutoCloseable {
      * @throws IllegalStateException if the application does not enable {@link Node.Builder#coordination()}
      */
     public Locks locks() {
-        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode()).locks();
+        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode())
+                .locks();
     }
 
     /**
@@ -206,7 +207,8 @@ public final class ApplicationKit implements AutoCloseable {
      * @throws IllegalStateException if the application does not enable {@link Node.Builder#coordination()}
      */
     public Cells cells() {
-        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode()).cells();
+        return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode())
+                .cells();
     }
 
     /**

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Slow handlers, leases, locks and cells in the kit. */
@@ -58,8 +57,8 @@ class ApplicationKitOwnershipTest {
 
     @Test
     void a_handler_takes_virtual_time_while_other_entities_continue() {
-        Node.Builder node = slowCounter(() -> app.advance(Duration.ofSeconds(2)))
-                .entity(Bank.Account.class, Bank.Account::new);
+        Node.Builder node =
+                slowCounter(() -> app.advance(Duration.ofSeconds(2))).entity(Bank.Account.class, Bank.Account::new);
         try (ApplicationKit kit = ApplicationKit.of(node, 1)) {
             app = kit;
             Instant start = app.now();
@@ -104,7 +103,9 @@ class ApplicationKitOwnershipTest {
         List<Lock> locks = new ArrayList<>();
         Node.Builder node = Node.named("locks")
                 .coordination()
-                .entity(Worker.class, () -> new Worker(() -> locks.add(app.locks().acquire("bills", TIMEOUT))));
+                .entity(
+                        Worker.class,
+                        () -> new Worker(() -> locks.add(app.locks().acquire("bills", TIMEOUT))));
         try (ApplicationKit kit = ApplicationKit.of(node, 1)) {
             app = kit;
             app.entity(Worker.class, "w").await(new Worker.Start());

@@ -34,7 +34,9 @@ class GeneratedOwnershipTest {
     void the_checks_find_a_planted_fault(PlantedFault fault) {
         assertThat(LongStream.rangeClosed(1, 200)
                         .mapToObj(seed -> findViolation(fault, seed))
-                        .anyMatch(violation -> violation.filter(text -> text.contains(fault.brokenRule())).isPresent()))
+                        .anyMatch(violation -> violation
+                                .filter(text -> text.contains(fault.brokenRule()))
+                                .isPresent()))
                 .as("a seed breaks the rule [%s]", fault.brokenRule())
                 .isTrue();
     }

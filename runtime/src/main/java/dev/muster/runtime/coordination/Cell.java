@@ -13,11 +13,8 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -155,8 +152,8 @@ public final class Cell<T> {
         }
 
         boolean tryWrite(CellState.Content newValue) {
-            CellState.WriteResult result = askWithRetry(
-                    new CellEntity.Write(host.platform().random().nextLong(), newValue));
+            CellState.WriteResult result =
+                    askWithRetry(new CellEntity.Write(host.platform().random().nextLong(), newValue));
             if (result == CellState.WriteResult.FORGOTTEN && ambiguousFailure != null) {
                 throw ambiguousFailure;
             }

@@ -1,9 +1,7 @@
 package dev.muster.runtime.coordination;
 
-import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.ValueCodec;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 
 /**
  * Provides the cluster's compare-and-set cells by name. Get it from {@code Node.cells()}, which requires
@@ -28,8 +26,6 @@ public final class Cells {
     public <T> Cell<T> get(String name, Class<T> type) {
         Objects.requireNonNull(type, "the type of a cell must not be null");
         return new Cell<>(
-                host.entity(CellEntity.class, Coordination.requireValidName(name)),
-                new ValueCodec<>(type),
-                host);
+                host.entity(CellEntity.class, Coordination.requireValidName(name)), new ValueCodec<>(type), host);
     }
 }

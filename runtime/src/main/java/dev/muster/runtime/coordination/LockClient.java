@@ -1,11 +1,9 @@
 package dev.muster.runtime.coordination;
 
-import java.time.Duration;
-import dev.muster.membership.NodeLease;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.Sharding;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,9 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,7 +93,8 @@ final class LockClient {
             throw new Overloaded(MAX_CLAIMS_PER_LOCK + " callers on this node already hold or wait for [" + id
                     + "], which is the limit");
         }
-        ClaimTicket ticket = new ClaimTicket(id, ++version, host.platform().newFuture(), host.platform().newFuture());
+        ClaimTicket ticket = new ClaimTicket(
+                id, ++version, host.platform().newFuture(), host.platform().newFuture());
         session.tickets.put(ticket.claimNumber(), ticket);
         session.confirmationWaiters.put(ticket.claimNumber(), ticket.decided());
         applyOutputs(
@@ -131,7 +127,9 @@ final class LockClient {
         CompletableFuture<Boolean> released = releaseAsync(ticket);
         long deadlineNanos = host.platform().nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
         while (!BlockingWaits.awaitDone(released, BlockingWaits.LEASE_CHECK_INTERVAL)) {
-            if (!host.mayHoldLocks() || BlockingWaits.isInterrupted() || host.platform().nanoTime() - deadlineNanos >= 0) {
+            if (!host.mayHoldLocks()
+                    || BlockingWaits.isInterrupted()
+                    || host.platform().nanoTime() - deadlineNanos >= 0) {
                 released.complete(false);
             }
         }
@@ -170,9 +168,7 @@ final class LockClient {
                         id.substring(colon + 1),
                         claim.permits(),
                         claim.isGranted() ? claim.token() : null,
-                        claim.isGranted() || session.holderUid == 0
-                                ? null
-                                : describeNode(session.holderUid)));
+                        claim.isGranted() || session.holderUid == 0 ? null : describeNode(session.holderUid)));
             }
         });
         return openClaims;

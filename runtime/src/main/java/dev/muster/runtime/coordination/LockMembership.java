@@ -68,7 +68,8 @@ final class LockMembership {
      * because their poll timers have the same effect.
      */
     void onTerminated(long nodeUid) {
-        markTerminated(nodeUid).forEach(id -> host().entity(LockEntity.class, id).ask(new LockEntity.Wake()));
+        markTerminated(nodeUid)
+                .forEach(id -> host().entity(LockEntity.class, id).ask(new LockEntity.Wake()));
     }
 
     /** Returns the ids of the lock entities to notify, and removes their subscriptions. */

@@ -1,12 +1,10 @@
 package dev.muster.runtime.coordination;
 
-import org.apache.pekko.cluster.Member;
-import java.util.Map;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.LeaseCheckedScope;
-import dev.muster.sharding.Sharding;
 import java.util.ArrayDeque;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +13,7 @@ import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
 
 /**
  * Tracks the cluster's members, and reports to {@link LockMembership} which nodes have terminated.

@@ -1,13 +1,10 @@
 package dev.muster.runtime.kit;
 
-import java.util.Optional;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import dev.muster.runtime.coordination.SimulatedCoordination;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.consumer.SimulatedConsumers;
+import dev.muster.runtime.coordination.SimulatedCoordination;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.bridge.startup.StoreChecks;
@@ -15,7 +12,9 @@ import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
 public final class DeclaredApplication implements SimulatedApplication {
@@ -77,7 +76,9 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public void onNodeRemoved(SimulatedNode node) {
-        coordinationByNode.values().forEach(coordination -> coordination.onNodeRemoved(node.id().uid()));
+        coordinationByNode
+                .values()
+                .forEach(coordination -> coordination.onNodeRemoved(node.id().uid()));
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.muster.runtime.generator.ownership;
 
-import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.coordination.Cell;
 import dev.muster.runtime.coordination.Lock;
 import dev.muster.runtime.coordination.NotAcquired;
 import dev.muster.runtime.generator.GeneratedScenario;
+import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.WriteFailed;
@@ -74,7 +74,8 @@ public final class GeneratedOwnership implements GeneratedScenario {
     public void run(ApplicationKit kit, SimulatedCluster simulation) {
         app = kit;
         cluster = simulation;
-        LogWatcher log = LogWatcher.install(text -> findings.require(false, "Muster must not log an internal error", text));
+        LogWatcher log =
+                LogWatcher.install(text -> findings.require(false, "Muster must not log an internal error", text));
         try {
             runWorkload();
         } finally {

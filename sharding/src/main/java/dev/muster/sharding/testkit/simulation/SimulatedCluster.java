@@ -1,7 +1,5 @@
 package dev.muster.sharding.testkit.simulation;
 
-import java.util.function.Predicate;
-import java.util.Optional;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
@@ -14,11 +12,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.jspecify.annotations.Nullable;
 

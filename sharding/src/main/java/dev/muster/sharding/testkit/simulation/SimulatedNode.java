@@ -1,7 +1,5 @@
 package dev.muster.sharding.testkit.simulation;
 
-import java.util.Queue;
-import java.util.ArrayDeque;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.store.InMemoryStore;
@@ -41,6 +39,7 @@ import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -49,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
