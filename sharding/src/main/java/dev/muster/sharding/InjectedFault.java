@@ -42,5 +42,10 @@ public enum InjectedFault {
      * A node's lease expires while it keeps running, for example between the start and the end of a handler. It gets a
      * new lease within seven seconds, or else another node takes over its entities and it shuts down later.
      */
-    LOST_LEASE
+    LOST_LEASE,
+    /**
+     * The store reports a failure for a write that reaches it up to eight seconds later. The write then commits, unless
+     * its entity has been loaded again in the meantime.
+     */
+    LATE_COMMIT
 }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.generator.ownership;
 
+import org.jspecify.annotations.Nullable;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.coordination.Cell;
@@ -32,6 +33,11 @@ public final class GeneratedOwnership implements GeneratedScenario {
     /** Blocked calls share one stack, so more of them would mostly hold each other up. */
     private static final int MAX_BLOCKED_CALLS = 2;
 
+    private static final List<List<InjectedFault>> FAULT_MIXES = List.of(
+            List.of(InjectedFault.PAUSE),
+            List.of(InjectedFault.PAUSE, InjectedFault.LOST_LEASE, InjectedFault.LATE_COMMIT),
+            List.of(InjectedFault.values()));
+
     private final SplittableRandom random;
     private final Findings findings = new Findings();
     private final ListHistory events = new ListHistory("EventList", findings);
@@ -44,16 +50,19 @@ public final class GeneratedOwnership implements GeneratedScenario {
     private final double cellRate;
     private ApplicationKit app;
     private SimulatedCluster cluster;
+    /** The node that has run the latest handler. Only its own callers get replies from it after it is replaced. */
+    private @Nullable SimulatedNode latestOwner;
+
     private int blockedCalls;
     private int lastNumber;
 
     /** Generates the workload of a seed. */
     public GeneratedOwnership(long seed) {
         random = new SplittableRandom(~seed);
-        holders = new LockHolders(pick(List.of(1, 1, 2)), findings);
-        writeRate = pick(List.of(0.2, 0.5));
+        holders = new LockHolders(pick(List.of(1, 1, 1, 2)), findings);
+        writeRate = pick(List.of(0.2, 0.4));
         slowHandlerRate = pick(List.of(0.0, 0.05));
-        lockRate = pick(List.of(0.0, 0.15, 0.3));
+        lockRate = pick(List.of(0.0, 0.3, 0.5));
         cellRate = pick(List.of(0.0, 0.15));
     }
 
@@ -74,13 +83,15 @@ public final class GeneratedOwnership implements GeneratedScenario {
     public void run(ApplicationKit kit, SimulatedCluster simulation) {
         app = kit;
         cluster = simulation;
-        LogWatcher log =
-                LogWatcher.install(text -> findings.require(false, "Muster must not log an internal error", text));
+        List<String> internalErrors = new ArrayList<>();
+        LogWatcher log = LogWatcher.install(internalErrors::add);
         try {
             runWorkload();
         } finally {
             log.uninstall();
         }
+        findings.require(internalErrors.isEmpty(), "Muster must not log an internal error", internalErrors);
+        findings.throwIfViolated();
     }
 
     private void runWorkload() {
@@ -89,11 +100,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
             holders.check();
             findings.throwIfViolated();
         });
-        if (random.nextBoolean()) {
-            app.injectFaults();
-        } else {
-            app.injectFaults(InjectedFault.PAUSE, InjectedFault.LOST_LEASE);
-        }
+        app.injectFaults(pick(FAULT_MIXES).toArray(InjectedFault[]::new));
         // Timers start the operations, so that they continue while a blocked call keeps this method waiting.
         for (int index = 0; index < OPERATIONS; index++) {
             cluster.submitAfter(Duration.ofMillis(random.nextInt(DURATION_MILLIS)), this::startOperation);
@@ -117,7 +124,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
         List<SimulatedNode> callers = new ArrayList<>(cluster.runningNodes());
         callers.addAll(cluster.replacedNodes());
         callers.add(cluster.testNode());
-        SimulatedNode caller = pick(callers);
+        SimulatedNode caller = latestOwner != null && latestOwner.isHealthy() && chance(0.6) ? latestOwner : pick(callers);
         caller.executor().execute(() -> {
             if (blockedCalls < MAX_BLOCKED_CALLS && chance(lockRate)) {
                 block(caller, () -> holdLock(caller));
@@ -154,8 +161,9 @@ public final class GeneratedOwnership implements GeneratedScenario {
     }
 
     private void duringHandler() {
+        SimulatedNode node = cluster.callingNode();
+        latestOwner = node;
         if (cluster.faults().isEnabled() && blockedCalls < MAX_BLOCKED_CALLS && chance(slowHandlerRate)) {
-            SimulatedNode node = cluster.callingNode();
             block(node, () -> app.advance(Duration.ofMillis(random.nextInt(100, 6000))));
             findings.countIf(node.isRunning() && !node.hasLease(), OwnershipPath.LEASE_EXPIRED_DURING_SLOW_HANDLER);
         }
@@ -164,7 +172,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
     private void holdLock(SimulatedNode caller) {
         Lock lock = holders.acquire(app.locks(), caller, Duration.ofMillis(random.nextInt(100, 6000)));
         cluster.submitAfter(
-                Duration.ofMillis(random.nextInt(10, 8000)),
+                Duration.ofMillis(random.nextInt(10, 12_000)),
                 () -> caller.executor().execute(() -> block(caller, () -> holders.release(lock))));
     }
 

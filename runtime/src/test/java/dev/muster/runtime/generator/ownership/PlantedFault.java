@@ -1,38 +1,31 @@
 package dev.muster.runtime.generator.ownership;
 
+import java.time.Duration;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.function.Consumer;
 
 /** A safeguard that a test removes from a simulation, to show that the checks notice. */
 public enum PlantedFault {
+    /** The store accepts the writes of former owners. */
+    NO_FENCE_CHECK,
     /** Entities reply as long as their process runs. */
-    NO_LEASE_CHECK("A read must contain", cluster -> cluster.setLeaseCheck(SimulatedNode::isRunning)),
-
+    NO_LEASE_CHECK,
     /** The locks of a node are released when it stops responding, and not when its lease has expired. */
-    EARLY_LOCK_RELEASE("The holders of a lock must not overlap", PlantedFault::releaseLocksOfPausedNodes);
-
-    private final String brokenRule;
-    private final Consumer<SimulatedCluster> planting;
-
-    PlantedFault(String brokenRule, Consumer<SimulatedCluster> planting) {
-        this.brokenRule = brokenRule;
-        this.planting = planting;
-    }
-
-    /** Returns the start of the rule that must report this fault. */
-    public String brokenRule() {
-        return brokenRule;
-    }
+    EARLY_LOCK_RELEASE;
 
     public void plantIn(SimulatedCluster cluster) {
-        planting.accept(cluster);
+        switch (this) {
+            case NO_FENCE_CHECK -> cluster.store().disableFenceChecks();
+            case NO_LEASE_CHECK -> cluster.setLeaseCheck(SimulatedNode::isRunning);
+            case EARLY_LOCK_RELEASE -> releaseLocksOfPausedNodes(cluster);
+        }
     }
 
     private static void releaseLocksOfPausedNodes(SimulatedCluster cluster) {
         cluster.runningNodes().stream()
                 .filter(SimulatedNode::isPaused)
                 .forEach(cluster.testNode().application()::onNodeRemoved);
-        cluster.scheduler().runAfter(500_000_000, () -> releaseLocksOfPausedNodes(cluster));
+        cluster.scheduler().runAfter(Duration.ofMillis(500).toNanos(), () -> releaseLocksOfPausedNodes(cluster));
     }
 }

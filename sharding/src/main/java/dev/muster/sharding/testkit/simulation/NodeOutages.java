@@ -32,8 +32,8 @@ final class NodeOutages {
         this.cluster = cluster;
     }
 
-    /** Pauses a healthy node. The trace shows the fault at {@code participant}. */
-    void pause(SimulatedNode node, String participant, String circumstance) {
+    /** Pauses a healthy node, and returns for how many nanoseconds. The trace shows the fault at {@code participant}. */
+    long pause(SimulatedNode node, String participant, String circumstance) {
         node.pause();
         node.expireLeaseAfter(LEASE.toNanos());
         boolean isReplaced = drawIsReplaced(node);
@@ -54,6 +54,7 @@ final class NodeOutages {
             scheduleRenewal(
                     node, pauseNanos + cluster.faults().drawNanos("renewal", node.name(), MIN_RENEWAL, MAX_RENEWAL));
         }
+        return pauseNanos;
     }
 
     /** Ends the lease of a healthy node now, as if a quorum had been out of its reach for a lease period. */

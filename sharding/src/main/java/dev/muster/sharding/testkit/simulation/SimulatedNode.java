@@ -206,7 +206,7 @@ public final class SimulatedNode
     }
 
     /** Returns whether the node is running and renews its lease. */
-    boolean isHealthy() {
+    public boolean isHealthy() {
         return isRunning && leaseExpiryNanos == NEVER;
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
+import java.util.concurrent.TimeUnit;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
@@ -129,17 +130,46 @@ public final class SimulatedStore {
     <T> CompletableFuture<T> start(Access access, String persistenceId, Supplier<CompletableFuture<T>> operation) {
         CompletableFuture<T> response = new CompletableFuture<>();
         String participant = participantOf(persistenceId);
-        cluster.latencies().transmit("a store request of " + participant, participant, () -> {
-            Runnable respond;
+        Runnable arrival = () -> {
             try {
                 T result = execute(access, persistenceId, participant, operation);
-                respond = () -> response.complete(result);
+                respond(participant, () -> response.complete(result));
             } catch (IllegalStateException | NoSuchElementException failure) {
-                respond = () -> response.completeExceptionally(failure);
+                respond(participant, () -> response.completeExceptionally(failure));
             }
-            cluster.latencies().transmit("a store response to " + participant, participant, respond);
+        };
+        cluster.latencies().transmit("a store request of " + participant, participant, () -> {
+            if (access != Access.COMMIT || !tryPauseOwner(persistenceId, participant, arrival)) {
+                arrival.run();
+            }
         });
         return response;
+    }
+
+    private void respond(String participant, Runnable response) {
+        cluster.latencies().transmit("a store response to " + participant, participant, response);
+    }
+
+    /** Offers a write as an opportunity for a pause. The write is then held back, and later operations overtake it. */
+    private boolean tryPauseOwner(String persistenceId, String participant, Runnable arrival) {
+        SimulatedNode owner = cluster.findRunningNode(nodeIndexOf(persistenceId));
+        if (owner == null || !owner.isHealthy() || !cluster.faults().strikes(InjectedFault.PAUSE, persistenceId)) {
+            return false;
+        }
+        long pauseNanos = cluster.outages().pause(owner, participant, "with a write in flight");
+        cluster.latencies().transmitUnordered(pauseNanos, arrival);
+        return true;
+    }
+
+    /** Lets a write arrive after its writer has given up on it, so that nobody receives its outcome. */
+    private void commitLate(String participant, Supplier<?> write) {
+        long delayNanos = cluster.latencies().drawInjectedDelayNanos(participant);
+        cluster.trace()
+                .addFault(
+                        participant,
+                        () -> "the store reports a failure for a write that arrives "
+                                + TimeUnit.NANOSECONDS.toMillis(delayNanos) + " ms later");
+        cluster.latencies().transmitUnordered(delayNanos, write::get);
     }
 
     private <T> T execute(
@@ -152,6 +182,10 @@ public final class SimulatedStore {
         if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_BEFORE_COMMIT, persistenceId)) {
             cluster.crash(nodeIndexOf(persistenceId), participant, "before its write commits");
             throw injectedFailure("the writer has crashed");
+        }
+        if (access == Access.COMMIT && faults.strikes(InjectedFault.LATE_COMMIT, persistenceId)) {
+            commitLate(participant, operation);
+            throw injectedFailure("the write timed out");
         }
         T result = resultOf(operation.get());
         if (access == Access.COMMIT && faults.strikes(InjectedFault.CRASH_AFTER_COMMIT, persistenceId)) {
