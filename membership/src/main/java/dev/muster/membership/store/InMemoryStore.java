@@ -200,9 +200,7 @@ public final class InMemoryStore implements Store {
             return update(persistenceId, data -> {
                 if (data.deletedTo >= Math.max(1, fromSequenceNr)
                         && data.snapshots.ceilingKey(data.deletedTo) != null) {
-                    throw new NoSuchElementException("The recovery of [" + persistenceId
-                            + "] requested events from sequence number " + fromSequenceNr + ", but those up to "
-                            + data.deletedTo + " were deleted because a newer snapshot covers them.");
+                    throw new DeletedEntriesException(persistenceId, fromSequenceNr, data.deletedTo);
                 }
                 data.rows.tailMap(fromSequenceNr, true).values().stream()
                         .takeWhile(row -> row.sequenceNr() <= toSequenceNr)

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.UnserializableMessage;
@@ -70,6 +71,9 @@ final class EventRecovery {
      * end.
      */
     private long previousGenerationEnd;
+
+    /** The end of an erased generation that the journal has refused to replay across, or 0. */
+    private long erasedUpTo;
 
     /** The newest event or snapshot that Muster did not write, or null if none was found. */
     private @Nullable ForeignItem foreignItem;
@@ -183,7 +187,7 @@ final class EventRecovery {
         ReplayBuffer buffer = new ReplayBuffer(this::applyLater);
         replay = buffer;
         storage.whenComplete(
-                storage.session().replay(replayedTo + 1, buffer, buffer.whenCanceled()),
+                storage.session().replay(Math.max(replayedTo, erasedUpTo) + 1, buffer, buffer.whenCanceled()),
                 highest -> onReplayEnded(buffer, () -> complete(highest)),
                 cause -> onReplayEnded(buffer, () -> onReplayFailed(cause)));
     }
@@ -278,7 +282,12 @@ final class EventRecovery {
 
     /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */
     private void onReplayFailed(Throwable cause) {
-        if (!(cause instanceof NoSuchElementException && retryOrFailOnGap())) {
+        if (cause instanceof DeletedEntriesException deleted
+                && EntityGenerations.hasGenerationEnded(Math.max(replayedTo, erasedUpTo), deleted.deletedTo())) {
+            erasedUpTo = deleted.deletedTo(); // The journal cannot tell an erasure from a loss of needed events.
+            resetToInitialState();
+            start();
+        } else if (!(cause instanceof NoSuchElementException && retryOrFailOnGap())) {
             fail(cause);
         }
     }
