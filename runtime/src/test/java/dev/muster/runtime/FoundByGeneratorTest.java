@@ -1,6 +1,15 @@
 package dev.muster.runtime;
 
+import dev.muster.sharding.WriteFailed;
+import java.util.function.Consumer;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.InjectedFault;
+import java.util.List;
+import java.util.ArrayList;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -15,20 +24,26 @@ class FoundByGeneratorTest {
 
         public record Erase() implements Request<Tally, Void> {}
 
+        public record AddLater() implements Request<Tally, Void> {}
+
         public record Added() {}
 
         private final int step;
+        private final Consumer<String> onActivated;
 
-        Tally(int step) {
+        Tally(int step, Consumer<String> onActivated) {
             super(0);
             this.step = step;
+            this.onActivated = onActivated;
+            applyVersion(step);
             on(Add.class, add -> persist(new Added()).thenReply(total -> total));
             on(Erase.class, erase -> forget().thenDone());
+            on(AddLater.class, later -> persist(new Added()).remind("add", Duration.ofHours(1), new Add()).thenDone());
         }
 
         @Override
-        protected int applyVersion() {
-            return step;
+        protected void onActivate() {
+            onActivated.accept(id());
         }
 
         @Override
@@ -39,7 +54,7 @@ class FoundByGeneratorTest {
 
     private static Node.Builder tallies(int step) {
         return Node.named("tallies")
-                .entity(Tally.class, () -> new Tally(step), EntitySettings.defaults().withSnapshotEvery(1));
+                .entity(Tally.class, () -> new Tally(step, id -> {}), EntitySettings.defaults().withSnapshotEvery(1));
     }
 
     @Test
@@ -56,5 +71,49 @@ class FoundByGeneratorTest {
 
             assertThat(app.entity(Tally.class, "t").await(new Tally.Add())).isEqualTo(30);
         }
+    }
+
+    /** The next owner may already have looked for the schedule, and would then never fire the reminder. */
+    @Test
+    void a_write_does_not_start_if_the_lease_expires_while_its_wakeup_is_being_stored() {
+        try (ApplicationKit app = ApplicationKit.of(tallies(1), 1)) {
+            SimulatedCluster cluster = app.run().cluster();
+            cluster.store().addJournalListener(firstCommit -> cluster.setLeaseCheck(node -> false));
+
+            assertThatThrownBy(() -> app.entity(Tally.class, "t").await(new Tally.AddLater()))
+                    .isInstanceOf(WriteFailed.class);
+
+            assertThat(app.events(Tally.class, "t")).isEmpty();
+        }
+    }
+
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // The request only has to reach the paused node.
+    void a_replaced_node_does_not_put_an_erased_entity_back_on_the_remembered_list() {
+        EntitySettings remembered = EntitySettings.defaults().withRemember(Remember.ENTITIES);
+
+        ApplicationKit.explore(
+                20,
+                ArrayList<String>::new,
+                activated -> Node.named("tallies").entity(Tally.class, () -> new Tally(1, activated::add), remembered),
+                (activated, app) -> {
+                    SimulatedCluster cluster = app.run().cluster();
+                    app.injectFaults(InjectedFault.PAUSE);
+                    int count = 0;
+                    while (count < 100 && cluster.faults().injected().isEmpty()) {
+                        app.entity(Tally.class, "t" + ++count).ask(new Tally.Add());
+                        app.advance(Duration.ofMillis(100));
+                    }
+                    app.stopFaults();
+                    cluster.scheduler().runUntil(() -> !cluster.replacedNodes().isEmpty(), Duration.ofSeconds(20).toNanos());
+                    app.entity(Tally.class, "t" + count).await(new Tally.Erase());
+                    app.settle();
+                    activated.clear();
+
+                    app.restart();
+                    app.advance(Duration.ofSeconds(10));
+
+                    assertThat(activated).doesNotContain("t" + count);
+                });
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.sharding.Entity;
@@ -61,7 +62,7 @@ final class ClusterCoordinationHost implements CoordinationHost {
     public Executor executorAfter(Duration delay) {
         return delay.isZero()
                 ? system.executionContext()
-                : CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, system.executionContext());
+                : NodeThreads.of(system).delayed(delay, system.executionContext());
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.muster.runtime.coordination;
 
+import java.time.Duration;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.LeaseCheckedScope;
 import java.util.ArrayDeque;
@@ -86,10 +88,10 @@ final class LockMembershipActor extends AbstractActor {
             return;
         }
         ActorRef self = getSelf();
-        long marginNanos = LeaseCheckedScope.call(cluster.downingProvider()::downRemovalMargin)
-                .toNanos();
-        CompletableFuture.delayedExecutor(
-                        marginNanos, TimeUnit.NANOSECONDS, getContext().getDispatcher())
+        Duration margin = Duration.ofNanos(
+                LeaseCheckedScope.call(cluster.downingProvider()::downRemovalMargin).toNanos());
+        NodeThreads.of(getContext().getSystem())
+                .delayed(margin, getContext().getDispatcher())
                 .execute(() ->
                         lease.othersEnded().thenRun(() -> self.tell(new NodeTerminated(nodeUid), ActorRef.noSender())));
     }

@@ -67,7 +67,7 @@ public final class ShardStorageActors {
         } else if (message == Signal.REMEMBERED_ENTITIES_ENDED) {
             onRememberedEntitiesTerminated();
         } else if (message == Signal.OPEN_REMEMBERED_ENTITIES) {
-            startRememberedEntitiesActor();
+            restartRememberedEntitiesActor();
         } else {
             return wakeups.tryHandle(message);
         }
@@ -91,6 +91,19 @@ public final class ShardStorageActors {
     private void onRememberedEntitiesTerminated() {
         rememberedEntities = null;
         host.activations().forEach(RememberedEntitiesActor::reportUnavailable);
+        scheduleRestart();
+    }
+
+    /** The actor may have failed because the shard has a new owner, from which a restart would take the fence. */
+    private void restartRememberedEntitiesActor() {
+        if (host.hasLease()) {
+            startRememberedEntitiesActor();
+        } else {
+            scheduleRestart();
+        }
+    }
+
+    private void scheduleRestart() {
         timers.startSingleTimer(
                 Signal.OPEN_REMEMBERED_ENTITIES, Signal.OPEN_REMEMBERED_ENTITIES, REMEMBERED_ENTITIES_RESTART_DELAY);
     }

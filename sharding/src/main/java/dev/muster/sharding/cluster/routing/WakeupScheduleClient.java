@@ -27,6 +27,8 @@ final class WakeupScheduleClient {
     private static final Duration MAX_INITIAL_DELAY = Duration.ofMillis(2500);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
+
     private final ActorContext context;
     private final TimerScheduler timers;
     private final String typeName;
@@ -83,7 +85,7 @@ final class WakeupScheduleClient {
         } else if (message == Signal.LOOK) {
             checkForSnapshot();
         } else if (message == Signal.FOUND) {
-            getOrStartActor();
+            startActorOnceLeased();
         } else if (message == Signal.LOOKUP_FAILED) {
             timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
         } else if (message == Signal.ACTOR_TERMINATED) {
@@ -114,6 +116,15 @@ final class WakeupScheduleClient {
                     self.tell(failure == null ? Signal.FOUND : Signal.LOOKUP_FAILED, ActorRef.noSender());
                 }
             });
+        }
+    }
+
+    /** Without a lease, the actor could take the fence from the shard's next owner, and fail its next write. */
+    private void startActorOnceLeased() {
+        if (host.hasLease()) {
+            getOrStartActor();
+        } else {
+            timers.startSingleTimer(Signal.FOUND, Signal.FOUND, LEASE_CHECK_INTERVAL);
         }
     }
 

@@ -128,11 +128,15 @@ public final class Activation extends EntityMailbox {
         return true;
     }
 
+    /** A wake-up that was stored after the lease expired may be unknown to the shard's next owner. */
     private void startWaitingWrite(WakeupRegistered registration) {
-        if (registration.failure() == null) {
+        Throwable failure = registration.failure();
+        if (failure == null && entities().hasLease()) {
             registration.write().run();
         } else {
-            perform(lifecycle().onStoreResult(StoreResult.REJECTED, conditions), registration.failure());
+            perform(
+                    lifecycle().onStoreResult(StoreResult.REJECTED, conditions),
+                    failure == null ? new NotOwner("its node has no lease") : failure);
         }
     }
 

@@ -92,6 +92,11 @@ public final class ShardHost {
         return shard.isRemembered();
     }
 
+    /** Returns whether the node has a lease. Without one, another node may own the shard by now. */
+    public boolean hasLease() {
+        return shard.entities().hasLease();
+    }
+
     /** Activates an entity without a request. The owner actor calls this for remembered entities. */
     public void activate(String entityId) {
         if (!shard.isStopping()) {
