@@ -1,20 +1,19 @@
 package dev.muster.runtime;
 
-import dev.muster.sharding.WriteFailed;
-import java.util.function.Consumer;
-import dev.muster.sharding.testkit.simulation.SimulatedCluster;
-import dev.muster.sharding.Remember;
-import dev.muster.sharding.InjectedFault;
-import java.util.List;
-import java.util.ArrayList;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** The smallest forms of faults that {@link GeneratedApplicationsTest} has found. */
@@ -38,7 +37,11 @@ class FoundByGeneratorTest {
             applyVersion(step);
             on(Add.class, add -> persist(new Added()).thenReply(total -> total));
             on(Erase.class, erase -> forget().thenDone());
-            on(AddLater.class, later -> persist(new Added()).remind("add", Duration.ofHours(1), new Add()).thenDone());
+            on(
+                    AddLater.class,
+                    later -> persist(new Added())
+                            .remind("add", Duration.ofHours(1), new Add())
+                            .thenDone());
         }
 
         @Override
@@ -54,7 +57,10 @@ class FoundByGeneratorTest {
 
     private static Node.Builder tallies(int step) {
         return Node.named("tallies")
-                .entity(Tally.class, () -> new Tally(step, id -> {}), EntitySettings.defaults().withSnapshotEvery(1));
+                .entity(
+                        Tally.class,
+                        () -> new Tally(step, id -> {}),
+                        EntitySettings.defaults().withSnapshotEvery(1));
     }
 
     @Test
@@ -105,7 +111,10 @@ class FoundByGeneratorTest {
                         app.advance(Duration.ofMillis(100));
                     }
                     app.stopFaults();
-                    cluster.scheduler().runUntil(() -> !cluster.replacedNodes().isEmpty(), Duration.ofSeconds(20).toNanos());
+                    cluster.scheduler()
+                            .runUntil(
+                                    () -> !cluster.replacedNodes().isEmpty(),
+                                    Duration.ofSeconds(20).toNanos());
                     app.entity(Tally.class, "t" + count).await(new Tally.Erase());
                     app.settle();
                     activated.clear();

@@ -1,7 +1,6 @@
 package dev.muster.persistence.plugin;
 
 import dev.muster.membership.store.DeletedEntriesException;
-import java.util.NoSuchElementException;
 
 /**
  * Fails a replay that would otherwise silently skip deleted events. An entity loads its snapshot before it acquires the

@@ -1,8 +1,8 @@
 package dev.muster.runtime.coordination;
 
-import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
@@ -12,11 +12,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;

@@ -1,16 +1,14 @@
 package dev.muster.runtime.coordination;
 
-import java.time.Duration;
-import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.LeaseCheckedScope;
+import dev.muster.membership.threads.NodeThreads;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.cluster.Cluster;
@@ -88,8 +86,8 @@ final class LockMembershipActor extends AbstractActor {
             return;
         }
         ActorRef self = getSelf();
-        Duration margin = Duration.ofNanos(
-                LeaseCheckedScope.call(cluster.downingProvider()::downRemovalMargin).toNanos());
+        Duration margin = Duration.ofNanos(LeaseCheckedScope.call(cluster.downingProvider()::downRemovalMargin)
+                .toNanos());
         NodeThreads.of(getContext().getSystem())
                 .delayed(margin, getContext().getDispatcher())
                 .execute(() ->

@@ -1,6 +1,5 @@
 package dev.muster.runtime.generator.ownership;
 
-import org.jspecify.annotations.Nullable;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.coordination.Cell;
@@ -21,6 +20,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The callers of one seed. An instance can be run once. */
 public final class GeneratedOwnership implements GeneratedScenario {
@@ -124,7 +124,8 @@ public final class GeneratedOwnership implements GeneratedScenario {
         List<SimulatedNode> callers = new ArrayList<>(cluster.runningNodes());
         callers.addAll(cluster.replacedNodes());
         callers.add(cluster.testNode());
-        SimulatedNode caller = latestOwner != null && latestOwner.isHealthy() && chance(0.6) ? latestOwner : pick(callers);
+        SimulatedNode caller =
+                latestOwner != null && latestOwner.isHealthy() && chance(0.6) ? latestOwner : pick(callers);
         caller.executor().execute(() -> {
             if (blockedCalls < MAX_BLOCKED_CALLS && chance(lockRate)) {
                 block(caller, () -> holdLock(caller));

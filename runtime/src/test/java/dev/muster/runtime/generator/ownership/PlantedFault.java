@@ -1,9 +1,8 @@
 package dev.muster.runtime.generator.ownership;
 
-import java.time.Duration;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
-import java.util.function.Consumer;
+import java.time.Duration;
 
 /** A safeguard that a test removes from a simulation, to show that the checks notice. */
 public enum PlantedFault {

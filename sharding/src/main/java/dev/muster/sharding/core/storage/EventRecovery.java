@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;

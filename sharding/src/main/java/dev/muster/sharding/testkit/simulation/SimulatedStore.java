@@ -1,6 +1,5 @@
 package dev.muster.sharding.testkit.simulation;
 
-import java.util.concurrent.TimeUnit;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
@@ -21,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
