@@ -169,7 +169,9 @@ public final class SimulatedStore {
                         participant,
                         () -> "the store reports a failure for a write that arrives "
                                 + TimeUnit.NANOSECONDS.toMillis(delayNanos) + " ms later");
-        cluster.latencies().transmitUnordered(delayNanos, write::get);
+        cluster.latencies().transmitUnordered(delayNanos, () -> {
+            Object unused = write.get();
+        });
     }
 
     private <T> T execute(
