@@ -64,6 +64,11 @@ final class ClusterCoordinationHost implements CoordinationHost {
     }
 
     @Override
+    public Thread newThread(String name, Runnable work) {
+        return NodeThreads.of(system).newThread(name, work);
+    }
+
+    @Override
     public long selfUid() {
         return selfUid;
     }

@@ -29,6 +29,7 @@ public final class Coordination {
     private static final int MAX_NAME_LENGTH = 200;
     private static final int MAX_LEADERSHIPS = 1000;
 
+    private final CoordinationHost host;
     private final LockClient client;
     private final Locks locks;
     private final Cells cells;
@@ -70,6 +71,7 @@ public final class Coordination {
     }
 
     private Coordination(CoordinationHost host) {
+        this.host = host;
         this.client = new LockClient(host);
         this.locks = new Locks(client);
         this.cells = new Cells(host);
@@ -97,7 +99,7 @@ public final class Coordination {
             throw new Overloaded(
                     "this node is already a candidate in " + MAX_LEADERSHIPS + " leader elections, which is the limit");
         }
-        Leadership leadership = new Leadership(client, id, subject);
+        Leadership leadership = new Leadership(host, client, id, subject);
         leadership.start();
         leaderships.put(name, leadership);
         return leadership;

@@ -18,6 +18,9 @@ interface CoordinationHost {
     /** Returns an executor that runs a task after a delay, and never within the call that submits it. */
     Executor executorAfter(Duration delay);
 
+    /** Returns an unstarted thread for a leader election. */
+    Thread newThread(String name, Runnable work);
+
     long selfUid();
 
     /** Returns whether the node's lease is valid, so that no other node can have been granted its locks. */

@@ -48,12 +48,11 @@ public final class Leadership implements AutoCloseable {
         AutoCloseable start(Term term) throws Exception;
     }
 
-    Leadership(LockClient client, String lockId, Subject subject) {
+    Leadership(CoordinationHost host, LockClient client, String lockId, Subject subject) {
         this.client = client;
         this.lockId = lockId;
         this.subject = subject;
-        this.thread = new Thread(this::runElectionLoop, "muster-" + lockId.replaceAll("\\p{Cntrl}", "?"));
-        thread.setDaemon(true);
+        this.thread = host.newThread("muster-" + lockId.replaceAll("\\p{Cntrl}", "?"), this::runElectionLoop);
     }
 
     /**

@@ -67,6 +67,11 @@ public final class SimulatedCoordination {
         }
 
         @Override
+        public Thread newThread(String name, Runnable work) {
+            throw new UnsupportedOperationException("A simulated node cannot run a leader election");
+        }
+
+        @Override
         public long selfUid() {
             return node.id().uid();
         }
