@@ -35,7 +35,7 @@ class ShardingLayersTest {
             core.journal:            foundation.*
             core.delivery:           foundation.* core.journal
             core.behavior:           foundation.* spi core.delivery
-            core.storage:            foundation.* core.behavior core.delivery core.journal
+            core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
             core.entity:             foundation.* core.behavior core.delivery core.journal core.lifecycle core.storage
             workflow.saga:           spi core.behavior
             workflow:                foundation.* spi core.behavior core.delivery core.entity workflow.saga

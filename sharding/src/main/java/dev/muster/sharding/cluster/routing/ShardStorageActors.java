@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.RememberedEntitiesActor;
 import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
@@ -111,7 +111,7 @@ public final class ShardStorageActors {
     /**
      * Forwards a change that an entity is waiting for, or rejects it if the remembered-entities actor is not running.
      */
-    private void updateRememberedEntities(Object change, Activation entity) {
+    private void updateRememberedEntities(Object change, EntityStorage.Client entity) {
         if (rememberedEntities == null) {
             RememberedEntitiesActor.reportUnavailable(entity);
         } else {

@@ -11,9 +11,9 @@ import dev.muster.sharding.core.lifecycle.Conditions;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
-import dev.muster.sharding.core.lifecycle.Lifecycle.StoreResult;
 import dev.muster.sharding.core.lifecycle.Output;
 import dev.muster.sharding.core.lifecycle.Phase;
+import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
@@ -101,15 +101,11 @@ public final class Activation extends EntityMailbox {
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
     private boolean tryContinue(Object message) {
         if (message instanceof Report report) {
-            boolean isAwaitingList =
-                    lifecycle().phase() == Phase.REGISTERING || lifecycle().phase() == Phase.UNREGISTERING;
-            if (report.from() == storage && (storage != EntityStorage.NONE || isAwaitingList)) {
-                perform(
-                        lifecycle()
-                                .onStoreResult(
-                                        StoreResult.valueOf(report.result().name()), conditions),
-                        report);
+            if (report.from() == storage) {
+                perform(lifecycle().onStoreResult(report.result(), conditions), report);
             }
+        } else if (message instanceof RememberedEntitiesActor.Updated updated) {
+            perform(lifecycle().onRememberedListUpdated(updated.failure() == null, conditions), updated.failure());
         } else if (message instanceof EntityStorage.Continuation continuation) {
             if (continuation.from() == storage) {
                 continuation.step().run();

@@ -5,8 +5,6 @@ import dev.muster.sharding.core.journal.Continuation;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.EntityStorage;
-import dev.muster.sharding.core.storage.EntityStorage.Report;
-import dev.muster.sharding.core.storage.EntityStorage.Result;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +47,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
      * The entities being erased, keyed by the sequence number of their removal event. Each waits until all events and
      * snapshots that contain its ID have been deleted.
      */
-    private final SortedMap<Long, Activation> pendingErasures = new TreeMap<>();
+    private final SortedMap<Long, EntityStorage.Client> pendingErasures = new TreeMap<>();
 
     private final Queue<Change> unwritten = new ArrayDeque<>();
     /** The commands that have arrived during recovery. Null afterward. */
@@ -63,20 +61,17 @@ public final class RememberedEntitiesActor extends AbstractActor {
 
     private record Change(RememberedEntities event, Runnable afterWrite) {}
 
-    /**
-     * Adds an entity that is being activated. It receives a report from {@code EntityStorage.NONE} on success or
-     * failure.
-     */
-    public record Add(Activation entity) implements NoSerializationVerificationNeeded {}
+    /** Adds an entity that is being activated. It receives {@link Updated}. */
+    public record Add(EntityStorage.Client entity) implements NoSerializationVerificationNeeded {}
 
     /** Removes an entity that was passivated, so that it is not reactivated automatically. */
     public record Remove(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
-    /**
-     * Removes an erased entity and deletes the history that contains its ID. It receives a report from
-     * {@code EntityStorage.NONE} on success or failure.
-     */
-    public record Erase(Activation entity) implements NoSerializationVerificationNeeded {}
+    /** Removes an erased entity and deletes the history that contains its ID. It receives {@link Updated}. */
+    public record Erase(EntityStorage.Client entity) implements NoSerializationVerificationNeeded {}
+
+    /** The mailbox message for the result of {@link Add} or {@link Erase}; the failure is null on success. */
+    record Updated(@Nullable Throwable failure) {}
 
     /** Sent to the owner actor after recovery, with the entities to reactivate. */
     public record Recovered(List<String> entityIds) implements NoSerializationVerificationNeeded {}
@@ -92,7 +87,8 @@ public final class RememberedEntitiesActor extends AbstractActor {
     }
 
     /**
-     * Returns the persistence ID of a shard's list. It cannot collide with an entity's, which starts with a type name. It is stored in journals, so it must not change.
+     * Returns the persistence ID of a shard's list. It cannot collide with an entity's, which starts with a type name.
+     * It is stored in journals, so it must not change.
      */
     public static String persistenceId(String typeName, int shard) {
         return "$roster|" + typeName + "|" + shard;
@@ -189,21 +185,14 @@ public final class RememberedEntitiesActor extends AbstractActor {
     }
 
     /** Reports a failure to an entity because the list cannot be changed now. */
-    public static void reportUnavailable(Activation entity) {
-        reportResult(
-                entity,
-                Result.FAILED,
-                new IllegalStateException("the list of remembered entities could not be written"));
-    }
-
-    private static void reportResult(Activation entity, Result result, @Nullable Throwable cause) {
-        entity.tell(new Report(EntityStorage.NONE, result, cause));
+    public static void reportUnavailable(EntityStorage.Client entity) {
+        entity.tell(new Updated(new IllegalStateException("the list of remembered entities could not be written")));
     }
 
     /** Reports a result to the entities whose removal event has at most the given sequence number. */
-    private void completeErasuresUpTo(long sequenceNr, Result result, @Nullable Throwable cause) {
-        SortedMap<Long, Activation> completed = pendingErasures.headMap(sequenceNr + 1);
-        completed.values().forEach(entity -> reportResult(entity, result, cause));
+    private void completeErasuresUpTo(long sequenceNr, @Nullable Throwable cause) {
+        SortedMap<Long, EntityStorage.Client> completed = pendingErasures.headMap(sequenceNr + 1);
+        completed.values().forEach(entity -> entity.tell(new Updated(cause)));
         completed.clear();
     }
 
@@ -212,10 +201,10 @@ public final class RememberedEntitiesActor extends AbstractActor {
         if (entityIds.add(entityId)) {
             unwritten.add(new Change(new RememberedEntities(typeName, List.of(entityId), List.of()), () -> {
                 snapshotIfDue();
-                reportResult(add.entity(), Result.SUCCEEDED, null);
+                add.entity().tell(new Updated(null));
             }));
         } else {
-            reportResult(add.entity(), Result.SUCCEEDED, null);
+            add.entity().tell(new Updated(null));
         }
     }
 
@@ -246,7 +235,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
     private void takeSnapshot() {
         eventsSinceSnapshot = 0;
         long sequenceNr = lastSequenceNr;
-        Consumer<Throwable> onFailure = cause -> completeErasuresUpTo(sequenceNr, Result.FAILED, cause);
+        Consumer<Throwable> onFailure = cause -> completeErasuresUpTo(sequenceNr, cause);
         whenComplete(
                 journal.saveSnapshot(
                         new SnapshotMetadata(persistenceId, sequenceNr, 0),
@@ -255,7 +244,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
                         journal.deleteTo(sequenceNr),
                         deleted -> whenComplete(
                                 journal.deleteSnapshots(persistenceId, sequenceNr - 1),
-                                done -> completeErasuresUpTo(sequenceNr, Result.SUCCEEDED, null),
+                                done -> completeErasuresUpTo(sequenceNr, null),
                                 onFailure),
                         onFailure),
                 onFailure);

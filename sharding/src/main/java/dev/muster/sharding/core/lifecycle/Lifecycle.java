@@ -58,15 +58,6 @@ public final class Lifecycle {
     /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
     private boolean isPassivated;
 
-    /** How a read, a write or a change to the list of remembered entities has ended. */
-    public enum StoreResult {
-        SUCCEEDED,
-        /** Nothing was written, and the entity can continue from its stored state. */
-        REJECTED,
-        /** The stored state is unknown, and another node may have taken over the entity. */
-        FAILED
-    }
-
     /** Returns whether an input has to reach a handler, so that probing the entity is not enough. */
     public static boolean requiresActivation(Input input) {
         return input == Request.CALL || input == Request.REPAIR || input == Poll.POLL || input == Control.ACTIVATE;
@@ -150,13 +141,20 @@ public final class Lifecycle {
     public List<Output> onStoreResult(StoreResult result, Conditions conditions) {
         boolean hasSucceeded = result == StoreResult.SUCCEEDED;
         return switch (phase) {
-            case INACTIVE, BACKING_OFF -> NONE;
-            case REGISTERING -> hasSucceeded ? createInstance() : List.of(Output.FAIL_START);
+            case INACTIVE, REGISTERING, UNREGISTERING, BACKING_OFF -> NONE;
             case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
             case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
             case WRITING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded);
-            case ERASING, UNREGISTERING ->
-                hasSucceeded ? continueErasure(conditions) : stopAfterStoreFailure(conditions);
+            case ERASING -> hasSucceeded ? continueErasure(conditions) : stopAfterStoreFailure(conditions);
+        };
+    }
+
+    /** Continues after a change to the list of remembered entities. A failed list reports to all entities of its shard. */
+    public List<Output> onRememberedListUpdated(boolean hasSucceeded, Conditions conditions) {
+        return switch (phase) {
+            case REGISTERING -> hasSucceeded ? createInstance() : List.of(Output.FAIL_START);
+            case UNREGISTERING -> hasSucceeded ? List.of(Output.COMPLETE_ERASURE) : stopAfterStoreFailure(conditions);
+            default -> NONE;
         };
     }
 
@@ -254,7 +252,7 @@ public final class Lifecycle {
 
     /** A remembered entity leaves the shard's list before the erasure is acknowledged, so that it is not restarted. */
     private List<Output> continueErasure(Conditions conditions) {
-        if (phase == Phase.ERASING && conditions.isRemembered()) {
+        if (conditions.isRemembered()) {
             phase = Phase.UNREGISTERING;
             return List.of(Output.ERASE_FROM_REMEMBERED);
         }

@@ -28,7 +28,7 @@ public enum Output {
 
     /** Counts the entity toward its type's capacity, which may evict another. */
     OCCUPY_CAPACITY,
-    /** Then {@link Lifecycle#onStoreResult}. */
+    /** Then {@link Lifecycle#onRememberedListUpdated}. */
     ADD_TO_REMEMBERED,
     /** Runs the constructor; then {@link Lifecycle#onInstanceCreated} or {@link Lifecycle#onStartFailed}. */
     CREATE_INSTANCE,
@@ -65,7 +65,7 @@ public enum Output {
 
     // Erasing.
 
-    /** Then {@link Lifecycle#onStoreResult}. */
+    /** Then {@link Lifecycle#onRememberedListUpdated}. */
     ERASE_FROM_REMEMBERED,
     /** Replies, and withdraws the wake-up and the failure streak; then {@link Lifecycle#onErasureCompleted}. */
     COMPLETE_ERASURE,

@@ -4,6 +4,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.threads.RunningEntity;
@@ -55,7 +56,9 @@ public interface EntityStorage {
 
     /** The result of a read or a write. */
     record Report(
-            EntityStorage from, Result result, @Nullable Throwable cause) {
+            EntityStorage from,
+            StoreResult result,
+            @Nullable Throwable cause) {
         /** Returns the cause of a failure, or a placeholder exception if none was given. */
         public Throwable causeOrDefault() {
             return cause == null ? new IllegalStateException("no reason was given") : cause;
@@ -75,15 +78,6 @@ public interface EntityStorage {
         public EncodedWrite(int bytes, Runnable startAction) {
             this(bytes, List.of(), startAction);
         }
-    }
-
-    /** How a read or a write ended. */
-    enum Result {
-        SUCCEEDED,
-        /** Nothing was written, and the entity can continue from its stored state. */
-        REJECTED,
-        /** The stored state is unknown, and another node may have taken over the entity. */
-        FAILED
     }
 
     /** Returns the highest sequence number of an event-sourced entity that is not writing. */

@@ -5,6 +5,7 @@ import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
+import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
@@ -318,7 +319,7 @@ final class EventRecovery {
 
     private void fail(Throwable cause) {
         if (!isEnded) {
-            storage.report(EntityStorage.Result.FAILED, cause);
+            storage.report(StoreResult.FAILED, cause);
         }
     }
 

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
 import java.util.ArrayList;
@@ -140,7 +141,7 @@ final class EventStorage implements EntityStorage {
         whenComplete(
                 session().deleteTo(endNr),
                 deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
-                cause -> report(Result.FAILED, cause));
+                cause -> report(StoreResult.FAILED, cause));
     }
 
     @Override
@@ -182,11 +183,11 @@ final class EventStorage implements EntityStorage {
 
     void onRecovered(long highestSequenceNr) {
         lastSequenceNr = highestSequenceNr;
-        report(Result.SUCCEEDED, null);
+        report(StoreResult.SUCCEEDED, null);
     }
 
     /** Ends the recovery, if one is running, and sends the result to the entity. */
-    void report(Result result, @Nullable Throwable cause) {
+    void report(StoreResult result, @Nullable Throwable cause) {
         endRecovery();
         entity.tell(new Report(this, result, cause));
     }
@@ -221,14 +222,14 @@ final class EventStorage implements EntityStorage {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.
     private void reportWhenComplete(CompletableFuture<?> operation) {
-        operation.whenComplete((result, failure) ->
-                entity.tell(failure == null ? new Report(this, Result.SUCCEEDED, null) : toReport(unwrap(failure))));
+        operation.whenComplete((result, failure) -> entity.tell(
+                failure == null ? new Report(this, StoreResult.SUCCEEDED, null) : toReport(unwrap(failure))));
     }
 
     private Report toReport(Throwable failure) {
         return failure instanceof RejectedWriteException
-                ? new Report(this, Result.REJECTED, failure.getCause())
-                : new Report(this, Result.FAILED, failure);
+                ? new Report(this, StoreResult.REJECTED, failure.getCause())
+                : new Report(this, StoreResult.FAILED, failure);
     }
 
     private void endRecovery() {

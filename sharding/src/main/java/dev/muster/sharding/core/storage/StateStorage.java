@@ -4,6 +4,7 @@ import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -206,7 +207,7 @@ final class StateStorage implements EntityStorage {
     @SuppressWarnings("FutureReturnValueIgnored") // the report carries the outcome
     private void reportWhenComplete(CompletableFuture<?> outcome) {
         outcome.whenComplete((done, failure) -> entity.tell(
-                new Report(this, failure == null ? Result.SUCCEEDED : Result.FAILED, unwrapCause(failure))));
+                new Report(this, failure == null ? StoreResult.SUCCEEDED : StoreResult.FAILED, unwrapCause(failure))));
     }
 
     private static @Nullable Throwable unwrapCause(@Nullable Throwable failure) {

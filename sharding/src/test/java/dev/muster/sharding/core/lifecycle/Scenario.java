@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.lifecycle;
 
-import dev.muster.sharding.core.lifecycle.Lifecycle.StoreResult;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -50,7 +49,12 @@ final class Scenario implements Conditions {
     }
 
     List<Output> storeAnswers(StoreResult result) {
-        perform(lifecycle.onStoreResult(result, this), null);
+        boolean isList = phase() == Phase.REGISTERING || phase() == Phase.UNREGISTERING;
+        perform(
+                isList
+                        ? lifecycle.onRememberedListUpdated(result == StoreResult.SUCCEEDED, this)
+                        : lifecycle.onStoreResult(result, this),
+                null);
         return finishStep();
     }
 
