@@ -48,7 +48,7 @@ public final class JournalDurableLog implements DurableLog {
             if (!lease.isValid()) {
                 throw new IllegalStateException("this node has no lease, because too few members can reach it");
             }
-            Writer opened = new Writer(SystemStore.of(system).openJournal(persistenceId));
+            Writer opened = new Writer(SystemStore.of(system).openBookkeepingJournal(persistenceId));
             replaceWriter(opened);
             return opened.recover();
         });

@@ -119,7 +119,7 @@ public final class WakeupScheduleActor extends AbstractActor {
         this.interruptedCalls = hasProcesses ? new InterruptedCalls(schedule) : null;
         this.typeName = typeName;
         this.persistenceId = persistenceId(typeName, shard);
-        this.journal = SystemStore.of(getContext().getSystem()).openJournal(persistenceId);
+        this.journal = SystemStore.of(getContext().getSystem()).openBookkeepingJournal(persistenceId);
         this.activator = activator;
         this.activationPermits = activationPermits;
     }

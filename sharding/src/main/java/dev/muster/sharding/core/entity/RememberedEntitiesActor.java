@@ -79,7 +79,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
     private RememberedEntitiesActor(String typeName, int shard) {
         this.typeName = typeName;
         this.persistenceId = persistenceId(typeName, shard);
-        this.journal = SystemStore.of(getContext().getSystem()).openJournal(persistenceId);
+        this.journal = SystemStore.of(getContext().getSystem()).openBookkeepingJournal(persistenceId);
     }
 
     public static Props props(String typeName, int shard) {

@@ -44,6 +44,7 @@ public final class JournalSession {
     private final SystemStore system;
     private final String persistenceId;
     private final Journal journal;
+    private final boolean isBookkeeping;
     private final long writer = WRITER_COUNT.incrementAndGet();
 
     /** The highest sequence number when the fence was acquired. */
@@ -53,7 +54,8 @@ public final class JournalSession {
 
     private boolean isClosed;
 
-    JournalSession(SystemStore system, String persistenceId) {
+    JournalSession(SystemStore system, String persistenceId, boolean isBookkeeping) {
+        this.isBookkeeping = isBookkeeping;
         this.system = system;
         this.persistenceId = persistenceId;
         this.journal = system.store().openJournal(persistenceId);
@@ -156,7 +158,7 @@ public final class JournalSession {
     /** Loads the snapshots, unless the store finds that there are none when it acquires the fence. */
     private <T> CompletableFuture<T> beginRecovery(
             String otherSnapshotId, Supplier<CompletableFuture<T>> loadSnapshots, T noSnapshots) {
-        return system.limiter()
+        return system.limiter(isBookkeeping)
                 .start(
                         () -> system.limitJournalCall(journal.beginRecovery(otherSnapshotId))
                                 .thenCompose(found -> {

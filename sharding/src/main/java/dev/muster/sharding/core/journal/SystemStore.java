@@ -26,7 +26,8 @@ public final class SystemStore implements Extension {
     private final Store store;
     private final StoreLimits limits;
     private final Platform platform;
-    private final RecoveryLimiter limiter;
+    private final RecoveryLimiter entityLimiter;
+    private final RecoveryLimiter bookkeepingLimiter;
 
     /**
      * Creates the access to a store.
@@ -37,7 +38,8 @@ public final class SystemStore implements Extension {
         this.store = store;
         this.limits = limits;
         this.platform = platform;
-        this.limiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
+        this.entityLimiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
+        this.bookkeepingLimiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
     }
 
     public SystemStore(Store store, StoreLimits limits, ActorSystem system) {
@@ -74,7 +76,15 @@ public final class SystemStore implements Extension {
 
     /** Opens the journal of a persistence id for one recovery and the writes that follow it. */
     public JournalSession openJournal(String persistenceId) {
-        return new JournalSession(this, persistenceId);
+        return new JournalSession(this, persistenceId, false);
+    }
+
+    /**
+     * Opens a journal of Muster's own, such as a shard's list. Many entities may be waiting for its recovery, so it does
+     * not queue behind the recoveries of entities.
+     */
+    public JournalSession openBookkeepingJournal(String persistenceId) {
+        return new JournalSession(this, persistenceId, true);
     }
 
     /** Loads the newest snapshot under an id, without acquiring a fence. */
@@ -86,8 +96,8 @@ public final class SystemStore implements Extension {
         return platform;
     }
 
-    RecoveryLimiter limiter() {
-        return limiter;
+    RecoveryLimiter limiter(boolean isBookkeeping) {
+        return isBookkeeping ? bookkeepingLimiter : entityLimiter;
     }
 
     boolean isSnapshotOptional() {
