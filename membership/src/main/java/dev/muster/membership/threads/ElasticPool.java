@@ -1,7 +1,6 @@
 package dev.muster.membership.threads;
 
 import java.time.Duration;
-import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -9,19 +8,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Gives each task an idle thread or else a new one, and queues tasks only once it has reached its maximum size. */
 final class ElasticPool extends ThreadPoolExecutor {
-    /** Accepts a task only if an idle thread takes it, because the pool grows only when its queue refuses a task. */
-    @SuppressWarnings("serial") // Never serialized.
-    private static final class HandOffQueue extends LinkedTransferQueue<Runnable> {
-        @Override
-        public boolean offer(Runnable task) {
-            return tryTransfer(task);
-        }
-
-        void enqueue(Runnable task) {
-            super.offer(task);
-        }
-    }
-
     ElasticPool(ThreadFactory factory, int maxThreads, Duration idleTimeout) {
         super(
                 0,

@@ -1,9 +1,9 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.threads.HandOffQueue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -37,17 +37,6 @@ final class RequestReaderPool implements Executor {
     private final ThreadPoolExecutor threads;
     private final Map<Thread, Long> readStartNanosByThread = new ConcurrentHashMap<>();
 
-    /**
-     * Accepts a task only if an idle thread takes it immediately, because {@link ThreadPoolExecutor} starts another
-     * thread only when its queue rejects a task.
-     */
-    private static final class HandOffQueue extends LinkedTransferQueue<Runnable> {
-        @Override
-        public boolean offer(Runnable request) {
-            return tryTransfer(request);
-        }
-    }
-
     RequestReaderPool(ThreadFactory factory) {
         threads = new ThreadPoolExecutor(0, MAX_THREADS, 10, TimeUnit.SECONDS, queue, factory, this::enqueueOrReject);
     }
@@ -57,7 +46,7 @@ final class RequestReaderPool implements Executor {
         if (pool.isShutdown() || queue.size() >= MAX_QUEUED_REQUESTS) {
             throw new RejectedExecutionException("too many requests are waiting to be read");
         }
-        queue.put(request);
+        queue.enqueue(request);
     }
 
     @Override
@@ -93,7 +82,7 @@ final class RequestReaderPool implements Executor {
 
     /** Interrupts the threads whose request is overdue, which closes their connections. */
     void interruptOverdueReaders(long nowNanos) {
-        long timeoutNanos = queue.isEmpty() ? READ_TIMEOUT_NANOS : READ_TIMEOUT_UNDER_LOAD_NANOS;
+        long timeoutNanos = queue.hasBacklog() ? READ_TIMEOUT_UNDER_LOAD_NANOS : READ_TIMEOUT_NANOS;
         for (Thread thread : readStartNanosByThread.keySet()) {
             readStartNanosByThread.computeIfPresent(thread, (reader, sinceNanos) -> {
                 if (nowNanos - sinceNanos <= timeoutNanos) {
