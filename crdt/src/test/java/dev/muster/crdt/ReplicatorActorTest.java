@@ -147,6 +147,10 @@ class ReplicatorActorTest {
         try {
             leaver.sees(stayer.id);
             stayer.sees(leaver.id);
+            leaver.set().add("connected");
+            leaver.kit
+                    .createTestProbe()
+                    .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(1));
             leaver.store.write(
                     stock.shard(), shard -> BoundedCounter.in(shard, stock).added(1, 5));
             leaver.store.write(
