@@ -155,6 +155,10 @@ final class ReleaseHost<E extends Entity<E>> {
         this.host = new ShardHost(entities, 1, owner);
     }
 
+    ShardHost shardHost() {
+        return host;
+    }
+
     /**
      * Passivates the entities that would be idle after the given time. It ticks twice because each sweep uses the time
      * of the previous tick.

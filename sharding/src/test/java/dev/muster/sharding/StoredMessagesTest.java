@@ -176,7 +176,6 @@ class StoredMessagesTest {
 
     @Test
     void requests_that_wait_for_the_wakeup_schedule_fail_when_its_write_fails() {
-        FencingJournal.GATE.set(new CompletableFuture<>());
         FencingJournal.FENCED.set(true);
         List<CompletableFuture<Integer>> paid = IntStream.range(0, 200)
                 .mapToObj(index -> payer("fails" + index)

@@ -5,9 +5,10 @@ import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
 import dev.muster.sharding.core.entity.ShardHost;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * Connects a shard's owner actor to the shard's {@link WakeupScheduleActor}, which it starts on demand. Most shards
  * have no wake-up schedule, so it first checks for a snapshot, which costs one read. The check has a random delay
  * because many shards start at the same time.
+ *
+ * <p>The actor stops after a failure of the store, and registrations are still sent to it until its termination has
+ * been reported. Those that it leaves unanswered go to its successor. A registration therefore fails only because of a
+ * store operation that began after it, or because the node has no lease.
  *
  * <p>The owner actor passes the messages that it does not handle itself to {@link #tryHandle}. Not thread safe.
  */
@@ -36,9 +41,9 @@ final class WakeupScheduleClient {
     private final ShardHost host;
     /**
      * The registrations that have not completed. They are tracked here because the actor may terminate before it has
-     * processed them.
+     * processed them. They complete on any thread.
      */
-    private final Set<Register> pendingRegistrations = ConcurrentHashMap.newKeySet();
+    private final Set<PendingRegistration> pendingRegistrations = Collections.synchronizedSet(new LinkedHashSet<>());
 
     private @Nullable ActorRef scheduleActor;
 
@@ -47,6 +52,17 @@ final class WakeupScheduleClient {
         FOUND,
         LOOKUP_FAILED,
         ACTOR_TERMINATED
+    }
+
+    private static final class PendingRegistration {
+        final Register request;
+
+        /** Whether its actor was started after it arrived, so that the actor cannot stop for an earlier failure. */
+        boolean hasNewActor;
+
+        PendingRegistration(Register request) {
+            this.request = request;
+        }
     }
 
     WakeupScheduleClient(ActorContext context, TimerScheduler timers, String typeName, int shard, ShardHost host) {
@@ -68,14 +84,10 @@ final class WakeupScheduleClient {
     /** Handles a message that concerns the wake-up schedule. Returns false for any other message. */
     boolean tryHandle(Object message) {
         if (message instanceof Register registration) {
-            pendingRegistrations.add(registration);
-            getOrStartActor()
-                    .tell(
-                            new Register(
-                                    registration.entityId(),
-                                    registration.wakeupMillis(),
-                                    failure -> completeRegistration(registration, failure)),
-                            context.self());
+            PendingRegistration pending = new PendingRegistration(registration);
+            pending.hasNewActor = scheduleActor == null;
+            pendingRegistrations.add(pending);
+            send(pending);
         } else if (message instanceof WakeupScheduleActor.Reschedule
                 || message instanceof WakeupScheduleActor.ActivationFailed) {
             if (scheduleActor
@@ -89,21 +101,40 @@ final class WakeupScheduleClient {
         } else if (message == Signal.LOOKUP_FAILED) {
             timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
         } else if (message == Signal.ACTOR_TERMINATED) {
-            scheduleActor = null;
-            timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
-            List.copyOf(pendingRegistrations)
-                    .forEach(registration -> completeRegistration(
-                            registration,
-                            new IllegalStateException("the actor that stores the wake-up schedule has terminated")));
+            onActorTerminated();
         } else {
             return false;
         }
         return true;
     }
 
-    private void completeRegistration(Register registration, @Nullable Throwable failure) {
-        if (pendingRegistrations.remove(registration)) {
-            registration.callback().accept(failure);
+    private void send(PendingRegistration pending) {
+        Register tracked = new Register(
+                pending.request.entityId(),
+                pending.request.wakeupMillis(),
+                failure -> completeRegistration(pending, failure));
+        getOrStartActor().tell(tracked, context.self());
+    }
+
+    /** The actor may have failed because the shard has a new owner, so a successor needs a lease to take the fence. */
+    private void onActorTerminated() {
+        scheduleActor = null;
+        timers.startSingleTimer(Signal.LOOK, Signal.LOOK, RETRY_DELAY);
+        for (PendingRegistration pending : List.copyOf(pendingRegistrations)) {
+            if (!pending.hasNewActor && host.hasLease()) {
+                pending.hasNewActor = true;
+                send(pending);
+            } else {
+                completeRegistration(
+                        pending,
+                        new IllegalStateException("the actor that stores the wake-up schedule has terminated"));
+            }
+        }
+    }
+
+    private void completeRegistration(PendingRegistration pending, @Nullable Throwable failure) {
+        if (pendingRegistrations.remove(pending)) {
+            pending.request.callback().accept(failure);
         }
     }
 

@@ -1,0 +1,99 @@
+package dev.muster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.cluster.routing.ShardStorageActors;
+import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
+import dev.muster.sharding.core.entity.ShardHost;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests registrations that are sent to a wake-up schedule whose actor is stopping. The actor reports a failed write
+ * just before it stops, so a registration that is sent from that callback always finds it stopping.
+ */
+@Tag("real-time")
+class WakeupRegistrationsTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final EntityType<Payer> TYPE = EntityType.of(Payer.class, Payer::new);
+
+    private final CompletableFuture<Optional<Throwable>> lateFailure = new CompletableFuture<>();
+    private ActorTestKit node;
+    private ActorRef owner;
+
+    @BeforeEach
+    void start(@TempDir Path snapshots) {
+        node = TestNode.start(snapshots, Map.of());
+        ShardHost host = new ReleaseHost<>(node, TYPE).shardHost();
+        owner = ((ExtendedActorSystem) node.system().classicSystem())
+                .systemActorOf(Props.create(Owner.class, () -> new Owner(host)), "owner");
+    }
+
+    @AfterEach
+    void stop() {
+        FencingJournal.REFUSING.set(false);
+        node.shutdownTestKit();
+    }
+
+    @Test
+    void a_registration_is_stored_although_the_previous_write_has_failed() {
+        FencingJournal.REFUSING.set(true);
+
+        register("early", () -> {
+            FencingJournal.REFUSING.set(false);
+            registerLate();
+        });
+
+        assertThat(lateFailure).succeedsWithin(PATIENCE).isEqualTo(Optional.empty());
+    }
+
+    @Test
+    void a_registration_fails_if_the_store_keeps_failing() {
+        FencingJournal.REFUSING.set(true);
+
+        register("early", this::registerLate);
+
+        assertThat(lateFailure).succeedsWithin(PATIENCE).isNotEqualTo(Optional.empty());
+    }
+
+    private void register(String entityId, Runnable whenAnswered) {
+        owner.tell(new Register(entityId, tomorrowMillis(), failure -> whenAnswered.run()), ActorRef.noSender());
+    }
+
+    private void registerLate() {
+        owner.tell(
+                new Register("late", tomorrowMillis(), failure -> lateFailure.complete(Optional.ofNullable(failure))),
+                ActorRef.noSender());
+    }
+
+    private static long tomorrowMillis() {
+        return Instant.now().plus(Duration.ofDays(1)).toEpochMilli();
+    }
+
+    private static final class Owner extends AbstractActorWithTimers {
+        private final ShardStorageActors storageActors;
+
+        Owner(ShardHost host) {
+            storageActors = new ShardStorageActors(getContext(), getTimers(), TestProtocols.of(TYPE), 0, host);
+        }
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().matchAny(storageActors::tryHandle).build();
+        }
+    }
+}
