@@ -7,9 +7,9 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,7 +87,7 @@ class FoundByGeneratorTest {
             cluster.store().addJournalListener(firstCommit -> cluster.setLeaseCheck(node -> false));
 
             assertThatThrownBy(() -> app.entity(Tally.class, "t").await(new Tally.AddLater()))
-                    .isInstanceOf(WriteFailed.class);
+                    .isInstanceOf(NotOwner.class);
 
             assertThat(app.events(Tally.class, "t")).isEmpty();
         }

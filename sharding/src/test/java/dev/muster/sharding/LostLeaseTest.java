@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.InternalActorRef;
@@ -45,7 +47,9 @@ class LostLeaseTest {
         sharding = Sharding.start(
                 kit.system(),
                 List.of(
+                        new EntityType<>(Purse.class, Purse::new, TestNode.PATIENT),
                         new EntityType<>(Counter.class, Counter::new, TestNode.PATIENT),
+                        new EntityType<>(Payer.class, Payer::new, TestNode.PATIENT),
                         new EntityType<>(Gadget.class, Gadget::new, TestNode.PATIENT)),
                 ShardingSettings.defaults().withShards(8));
         Awaitility.await()
@@ -55,6 +59,7 @@ class LostLeaseTest {
 
     @AfterEach
     void stop() {
+        openGate();
         kit.shutdownTestKit();
     }
 
@@ -89,6 +94,44 @@ class LostLeaseTest {
         }
     }
 
+    @Test
+    void a_write_that_was_waiting_for_its_wakeup_is_not_applied() {
+        EntityRef<Payer> payer = sharding.entity(Payer.class, "p");
+        payer.await(new Payer.Notes());
+        FencingJournal.GATE.set(new CompletableFuture<>());
+        CompletionStage<Integer> paid = payer.ask(new Payer.Pay("purse", 5));
+
+        InternalActorRef renewing = loseLease();
+        openGate();
+
+        assertThat(paid)
+                .failsWithin(Duration.ofMinutes(1))
+                .withThrowableThat()
+                .havingCause()
+                .withMessageEndingWith("the write was not started")
+                .isInstanceOfSatisfying(
+                        NotOwner.class, refusal -> assertThat(refusal.outcome()).isEqualTo(RequestOutcome.NOT_APPLIED));
+        regainLease(renewing);
+        assertThat(payer.await(new Payer.Notes())).isEmpty();
+    }
+
+    @Test
+    void a_keyed_request_whose_write_was_not_started_is_retried() {
+        EntityRef<Payer> payer = sharding.entity(Payer.class, "p");
+        payer.await(new Payer.Notes());
+        FencingJournal.GATE.set(new CompletableFuture<>());
+        CompletionStage<Integer> paid = payer.once("key").ask(new Payer.Pay("purse", 5));
+
+        InternalActorRef renewing = loseLease();
+        openGate();
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> sharding.counters().deliveries().fenced() > 0);
+        regainLease(renewing);
+
+        assertThat(paid).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(1);
+    }
+
     /** A node without a lease may have been removed, so it cannot be sure that no member runs another release. */
     @Test
     void the_release_contract_is_settled_only_with_a_lease() {
@@ -119,6 +162,17 @@ class LostLeaseTest {
         NewType() {
             super(0L);
         }
+    }
+
+    private static void openGate() {
+        FencingJournal.GATE.getAndSet(CompletableFuture.completedFuture(null)).complete(null);
+    }
+
+    private void regainLease(InternalActorRef renewing) {
+        renewing.resume(null);
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> NodeLease.of(kit.system()).isValid());
     }
 
     /** Returns the suspended actor that renews the lease. */

@@ -127,12 +127,12 @@ public final class Activation extends EntityMailbox {
     /** A wake-up that was stored after the lease expired may be unknown to the shard's next owner. */
     private void startWaitingWrite(WakeupRegistered registration) {
         Throwable failure = registration.failure();
-        if (failure == null && entities().hasLease()) {
+        if (!entities().hasLease()) {
+            perform(lifecycle().onLeaseLostBeforeWrite());
+        } else if (failure == null) {
             registration.write().run();
         } else {
-            perform(
-                    lifecycle().onStoreResult(StoreResult.REJECTED, conditions),
-                    failure == null ? new NotOwner("its node has no lease") : failure);
+            perform(lifecycle().onStoreResult(StoreResult.REJECTED, conditions), failure);
         }
     }
 
@@ -217,6 +217,10 @@ public final class Activation extends EntityMailbox {
             case FAIL_REJECTED_WRITE -> {
                 requireInstance().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
                 throw new EntityFailure(label(), causeOf(subject));
+            }
+            case REFUSE_UNSTARTED_WRITE -> {
+                requireInstance().refuseWithoutLease("the write was not started");
+                throw new EntityFailure(label(), new IllegalStateException("its node lost its lease before a write"));
             }
             case LOG_STORE_FAILURE ->
                 LOG.warn(

@@ -407,6 +407,18 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
                         mailbox.label() + ": " + description + ": " + RequestRejector.describeFailure(cause));
     }
 
+    /**
+     * Fails the current input as not applied, because the lease expired before any of its effects was released. The
+     * instance must be discarded afterward.
+     */
+    void refuseWithoutLease(String outcome) {
+        endObservation(Result.REFUSED, null);
+        if (currentInput instanceof RepairCommand command) {
+            command.refuse("its node has no lease; try again");
+        }
+        entities.rejector().rejectNoLease(finishCurrentInput(), mailbox.label(), outcome);
+    }
+
     /** Returns whether any timer is running. Thread safe; the result may be stale. */
     boolean hasTimers() {
         RunningTimers current = timers;
@@ -652,9 +664,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     private void performIfLeaseValid(List<BehaviorOutput> outputs) {
         if (!entities.hasLease()) {
             isHandlingStoredWork = false;
-            endObservation(Result.REFUSED, null);
-            entities.rejector()
-                    .rejectNoLease(finishCurrentInput(), mailbox.label(), "the handler's result was discarded");
+            refuseWithoutLease("the handler's result was discarded");
             throw new EntityFailure(
                     mailbox.label(), new IllegalStateException("its node lost its lease while a handler was running"));
         }

@@ -242,6 +242,15 @@ public final class Lifecycle {
         phase = Phase.ERASING;
     }
 
+    /** Ends a write that was still waiting for its wake-up to be stored when the node lost its lease. */
+    public List<Output> onLeaseLostBeforeWrite() {
+        if (phase != Phase.WRITING) {
+            return NONE;
+        }
+        phase = Phase.ACTIVE;
+        return List.of(Output.REFUSE_UNSTARTED_WRITE);
+    }
+
     private List<Output> endWrite(boolean isCommitted) {
         phase = Phase.ACTIVE;
         if (!isCommitted) {

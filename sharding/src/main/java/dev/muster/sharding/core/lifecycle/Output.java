@@ -57,6 +57,8 @@ public enum Output {
     FINISH_INPUT,
     /** Fails the input whose write was rejected; then {@link Lifecycle#onHandlerFailed}. */
     FAIL_REJECTED_WRITE,
+    /** Refuses the input whose write had not reached the store; then {@link Lifecycle#onHandlerFailed}. */
+    REFUSE_UNSTARTED_WRITE,
     LOG_STORE_FAILURE,
     /** Fails the input whose write has an unknown outcome, because the store has failed. */
     FAIL_WRITE,
