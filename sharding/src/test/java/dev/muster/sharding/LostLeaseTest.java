@@ -49,6 +49,12 @@ class LostLeaseTest {
                 List.of(
                         new EntityType<>(Purse.class, Purse::new, TestNode.PATIENT),
                         new EntityType<>(Counter.class, Counter::new, TestNode.PATIENT),
+                        new EntityType<>(
+                                Resident.class,
+                                Resident::new,
+                                TestNode.PATIENT
+                                        .withRemember(Remember.ENTITIES)
+                                        .withRestartBackoff(Duration.ofHours(1), Duration.ofHours(1))),
                         new EntityType<>(Payer.class, Payer::new, TestNode.PATIENT),
                         new EntityType<>(Gadget.class, Gadget::new, TestNode.PATIENT)),
                 ShardingSettings.defaults().withShards(8));
@@ -132,6 +138,19 @@ class LostLeaseTest {
         assertThat(paid).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(1);
     }
 
+    @Test
+    void a_remembered_entity_serves_as_soon_as_the_lease_is_back() {
+        EntityRef<Resident> resident = sharding.entity(Resident.class, "r");
+        InternalActorRef renewing = loseLease();
+        for (int time = 0; time < 3; time++) {
+            assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> resident.await(new Resident.Greet()));
+        }
+
+        regainLease(renewing);
+
+        assertThat(resident.await(new Resident.Greet())).isEqualTo("hello");
+    }
+
     /** A node without a lease may have been removed, so it cannot be sure that no member runs another release. */
     @Test
     void the_release_contract_is_settled_only_with_a_lease() {
@@ -156,6 +175,14 @@ class LostLeaseTest {
                 .until(() -> !isSettled.call());
         renewing.resume(null);
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(isSettled);
+    }
+
+    static final class Resident extends Entity<Resident> {
+        record Greet() implements Request<Resident, String> {}
+
+        Resident() {
+            on(Greet.class, greet -> reply("hello"));
+        }
     }
 
     static final class NewType extends DurableEntity<NewType, Long> {

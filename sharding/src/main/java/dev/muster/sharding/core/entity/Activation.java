@@ -42,6 +42,7 @@ import org.slf4j.Logger;
 public final class Activation extends EntityMailbox {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private final Host host;
     private final Conditions conditions = new ActivationConditions(this);
@@ -189,6 +190,7 @@ public final class Activation extends EntityMailbox {
             case STASH -> getOrCreateQueue().stashOrRefuse(Objects.requireNonNull(subject));
             case REFUSE_AS_STOPPED -> rejector().rejectStopped((RequestDelivery) Objects.requireNonNull(subject));
             case REFUSE_DURING_BACKOFF -> refuseDuringBackoff(subject);
+            case REFUSE_WITHOUT_LEASE -> refuseWithoutLease(subject);
             case COUNT_AS_UNDELIVERED ->
                 entities().counters().undeliveredRequests.increment();
             case REFUSE_QUEUED_AS_START_FAILED ->
@@ -254,6 +256,7 @@ public final class Activation extends EntityMailbox {
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
             case SCHEDULE_RESTART -> tellAfterBackoff(Control.ACTIVATE);
             case SCHEDULE_END_OF_BACKOFF -> tellAfterBackoff(Control.END_BACKOFF);
+            case SCHEDULE_LEASE_CHECK -> tellAfter(LEASE_CHECK_INTERVAL, Control.CHECK_LEASE);
 
             case ABORT_LONG_RECOVERY -> storage.abortLongRecovery();
             case CONFIRM_EVICTION -> {
@@ -312,6 +315,14 @@ public final class Activation extends EntityMailbox {
             command.refuse("the entity is in restart backoff after repeated failures; try again");
         } else {
             rejector().rejectDuringBackoff((RequestDelivery) Objects.requireNonNull(message));
+        }
+    }
+
+    private void refuseWithoutLease(@Nullable Object message) {
+        if (message instanceof RepairCommand command) {
+            command.refuse("its node has no lease; try again");
+        } else {
+            rejector().rejectStartWithoutLease((RequestDelivery) Objects.requireNonNull(message));
         }
     }
 
@@ -469,6 +480,7 @@ public final class Activation extends EntityMailbox {
             case WRITING -> "the entity is waiting for a write to commit";
             case ERASING, UNREGISTERING -> "the entity is being erased";
             case BACKING_OFF -> "the entity is in restart backoff after repeated failures";
+            case AWAITING_LEASE -> "the entity is waiting for its node to get a lease";
         };
     }
 

@@ -64,11 +64,16 @@ final class RequestRejector {
         replyTo.fail(ReplyStatus.NOT_OWNER, label + " " + NO_LEASE_PREFIX + outcome);
     }
 
+    /** Rejects a request to an inactive entity because its node has no lease. */
+    void rejectStartWithoutLease(RequestDelivery delivery) {
+        counters.fencedRequests.increment();
+        reject(delivery, ReplyStatus.NOT_OWNER, NO_LEASE_PREFIX + "nothing was done");
+    }
+
     /** Rejects a request because the entity could not be activated. */
     void rejectStartFailed(RequestDelivery delivery, Throwable cause) {
         if (cause instanceof NotOwner) {
-            counters.fencedRequests.increment();
-            reject(delivery, ReplyStatus.NOT_OWNER, NO_LEASE_PREFIX + "nothing was done");
+            rejectStartWithoutLease(delivery);
             return;
         }
         counters.undeliveredRequests.increment();

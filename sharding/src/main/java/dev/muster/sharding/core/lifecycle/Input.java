@@ -39,6 +39,8 @@ public sealed interface Input {
         EVICT,
         /** Ends the restart backoff, so that the next request can activate the entity. */
         END_BACKOFF,
+        /** Starts a remembered entity that is waiting for the node lease, if the lease is back. */
+        CHECK_LEASE,
         /** Makes the entity notice that its shard has stopped. */
         TERMINATE
     }

@@ -25,12 +25,15 @@ import org.jspecify.annotations.Nullable;
  *  |  +---- store failed -----------------------------------------------------------------+
  *  |
  *  +-- backoff over -- BACKING_OFF &lt;-- a start or restart has to wait for its backoff
+ *  |
+ *  +-- lease is back -- AWAITING_LEASE &lt;-- a remembered entity fails to start without a node lease
  * </pre>
  *
  * <p>Only remembered entities pass through REGISTERING and UNREGISTERING. Inputs are handled only in ACTIVE. They are
  * stashed while the entity waits for a store, and refused in BACKING_OFF. A write that the store rejects restarts the
  * entity, like a failed handler. Without a node lease, an entity neither takes the journal fence nor runs
- * {@code onActivate}, because it may be active on another node.
+ * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
+ * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request.
  *
  * <p>A wake-up and a settlement query only <em>probe</em> an inactive entity: they read its delivery state, and it goes
  * from RECOVERING back to INACTIVE unless it has work to do. So neither runs {@code onActivate} nor makes an erased
@@ -58,6 +61,9 @@ public final class Lifecycle {
     /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
     private boolean isPassivated;
 
+    /** Whether a {@link Control#CHECK_LEASE} is on its way. One is enough, however often the lease comes and goes. */
+    private boolean isLeaseCheckScheduled;
+
     /** Returns whether an input has to reach a handler, so that probing the entity is not enough. */
     public static boolean requiresActivation(Input input) {
         return input == Request.CALL || input == Request.REPAIR || input == Poll.POLL || input == Control.ACTIVATE;
@@ -82,10 +88,14 @@ public final class Lifecycle {
         if (conditions.isShardStopped()) {
             return isRouted(input) ? concat(abort(), List.of(Output.REFUSE_AS_STOPPED)) : abort();
         }
+        if (input == Control.CHECK_LEASE) {
+            return checkLease(conditions);
+        }
         return switch (phase) {
             case INACTIVE -> receiveWhileInactive(input, conditions);
             case ACTIVE -> receiveWhileActive(input, conditions);
             case BACKING_OFF -> receiveWhileBackingOff(input, conditions);
+            case AWAITING_LEASE -> receiveWhileAwaitingLease(input, conditions);
             case REGISTERING, RECOVERING, WRITING, ERASING, UNREGISTERING -> receiveWhileWaiting(input);
         };
     }
@@ -137,11 +147,25 @@ public final class Lifecycle {
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }
 
+    private List<Output> receiveWhileAwaitingLease(Input input, Conditions conditions) {
+        if (input == Control.PASSIVATE || conditions.isShardStopping()) {
+            phase = Phase.INACTIVE;
+            return receiveWhileInactive(input, conditions);
+        }
+        if (input instanceof Request || input == Poll.POLL) {
+            return conditions.hasLease() ? concat(STASH, start(conditions)) : List.of(Output.REFUSE_WITHOUT_LEASE);
+        }
+        if (input == OwnWork.PIPE_RESULT) {
+            return List.of(Output.COUNT_AS_UNDELIVERED);
+        }
+        return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
+    }
+
     /** Continues after the store has answered the current instance. */
     public List<Output> onStoreResult(StoreResult result, Conditions conditions) {
         boolean hasSucceeded = result == StoreResult.SUCCEEDED;
         return switch (phase) {
-            case INACTIVE, REGISTERING, UNREGISTERING, BACKING_OFF -> NONE;
+            case INACTIVE, REGISTERING, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
             case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
             case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
             case WRITING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded);
@@ -218,12 +242,37 @@ public final class Lifecycle {
     /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
     public List<Output> onStartFailed(boolean isForLackOfLease, Conditions conditions) {
         isProbing &= !conditions.hasQueuedWork();
-        // A missing lease is not the entity's failure, so it causes a backoff only where nothing else paces the
-        // retries.
-        List<Output> stop = isForLackOfLease && !shouldBeRemembered(conditions)
-                ? concat(List.of(Output.RETRY_WAKEUP_LATER), deactivate())
-                : deactivateAfterFailure(conditions);
+        // A missing lease is not the entity's failure, so it causes no backoff. It may also be why the list of
+        // remembered entities has failed. With a lease, only the backoff paces the retries of a remembered entity.
+        boolean isFailure = shouldBeRemembered(conditions) ? conditions.hasLease() : !isForLackOfLease;
+        List<Output> stop = isFailure ? deactivateAfterFailure(conditions) : deactivateWithoutLease(conditions);
         return concat(stop, List.of(Output.REFUSE_QUEUED_AS_START_FAILED));
+    }
+
+    private List<Output> deactivateWithoutLease(Conditions conditions) {
+        List<Output> stop = concat(List.of(Output.RETRY_WAKEUP_LATER), deactivate());
+        return shouldBeRemembered(conditions) && !conditions.isShardStopping() ? concat(stop, awaitLease()) : stop;
+    }
+
+    private List<Output> awaitLease() {
+        phase = Phase.AWAITING_LEASE;
+        if (isLeaseCheckScheduled) {
+            return NONE;
+        }
+        isLeaseCheckScheduled = true;
+        return List.of(Output.SCHEDULE_LEASE_CHECK);
+    }
+
+    private List<Output> checkLease(Conditions conditions) {
+        isLeaseCheckScheduled = false;
+        if (phase != Phase.AWAITING_LEASE) {
+            return NONE;
+        }
+        if (conditions.isShardStopping()) {
+            phase = Phase.INACTIVE;
+            return NONE;
+        }
+        return conditions.hasLease() ? start(conditions) : awaitLease();
     }
 
     // Working

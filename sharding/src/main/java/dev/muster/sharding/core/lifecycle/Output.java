@@ -14,6 +14,7 @@ public enum Output {
     STASH,
     REFUSE_AS_STOPPED,
     REFUSE_DURING_BACKOFF,
+    REFUSE_WITHOUT_LEASE,
     COUNT_AS_UNDELIVERED,
 
     // For the stash and the backlog.
@@ -83,6 +84,8 @@ public enum Output {
     SCHEDULE_RESTART,
     /** Sends {@link Input.Control#END_BACKOFF} at the end of the backoff. */
     SCHEDULE_END_OF_BACKOFF,
+    /** Sends {@link Input.Control#CHECK_LEASE} after a fixed delay. */
+    SCHEDULE_LEASE_CHECK,
 
     // Stopping.
 

@@ -16,5 +16,7 @@ public enum Phase {
     /** The erased entity is being removed from the list of remembered entities. */
     UNREGISTERING,
     /** The entity is waiting for its restart backoff to end. */
-    BACKING_OFF
+    BACKING_OFF,
+    /** A remembered entity is waiting for its node to get a lease. */
+    AWAITING_LEASE
 }

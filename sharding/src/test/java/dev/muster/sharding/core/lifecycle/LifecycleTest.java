@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.lifecycle;
 
 import static dev.muster.sharding.core.lifecycle.Input.Control.ACTIVATE;
+import static dev.muster.sharding.core.lifecycle.Input.Control.CHECK_LEASE;
 import static dev.muster.sharding.core.lifecycle.Input.Control.EVICT;
 import static dev.muster.sharding.core.lifecycle.Input.Control.PASSIVATE;
 import static dev.muster.sharding.core.lifecycle.Input.OwnWork.CONTINUATION;
@@ -35,6 +36,7 @@ import static dev.muster.sharding.core.lifecycle.Output.REFUSE_DURING_BACKOFF;
 import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_AS_START_FAILED;
 import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_AS_STOPPED;
 import static dev.muster.sharding.core.lifecycle.Output.REFUSE_QUEUED_DURING_BACKOFF;
+import static dev.muster.sharding.core.lifecycle.Output.REFUSE_WITHOUT_LEASE;
 import static dev.muster.sharding.core.lifecycle.Output.RELEASE_CAPACITY;
 import static dev.muster.sharding.core.lifecycle.Output.REMOVE_FROM_REMEMBERED;
 import static dev.muster.sharding.core.lifecycle.Output.RETRY_PASSIVATION_LATER;
@@ -42,6 +44,7 @@ import static dev.muster.sharding.core.lifecycle.Output.RETRY_WAKEUP_LATER;
 import static dev.muster.sharding.core.lifecycle.Output.RUN_DUE_WORK;
 import static dev.muster.sharding.core.lifecycle.Output.RUN_ON_ACTIVATE;
 import static dev.muster.sharding.core.lifecycle.Output.RUN_ON_PASSIVATE;
+import static dev.muster.sharding.core.lifecycle.Output.SCHEDULE_LEASE_CHECK;
 import static dev.muster.sharding.core.lifecycle.Output.SCHEDULE_RESTART;
 import static dev.muster.sharding.core.lifecycle.Output.STASH;
 import static dev.muster.sharding.core.lifecycle.Output.STORE_DELIVERY_PROGRESS;
@@ -50,6 +53,7 @@ import static dev.muster.sharding.core.lifecycle.StoreResult.REJECTED;
 import static dev.muster.sharding.core.lifecycle.StoreResult.SUCCEEDED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LifecycleTest {
@@ -87,6 +91,59 @@ class LifecycleTest {
         assertThat(entity.storeAnswers(SUCCEEDED))
                 .contains(REFUSE_QUEUED_AS_START_FAILED)
                 .doesNotContain(RUN_ON_ACTIVATE);
+    }
+
+    @Test
+    void a_remembered_entity_without_a_lease_only_repeats_the_lease_check() {
+        assertThat(startRememberedWithoutLease(SUCCEEDED))
+                .contains(SCHEDULE_LEASE_CHECK)
+                .doesNotContain(RECORD_FAILURE);
+        assertThat(entity.receive(CALL)).containsExactly(REFUSE_WITHOUT_LEASE);
+        assertThat(entity.receive(CHECK_LEASE)).containsExactly(SCHEDULE_LEASE_CHECK);
+    }
+
+    @Test
+    void a_remembered_list_that_fails_without_a_lease_causes_no_backoff() {
+        assertThat(startRememberedWithoutLease(FAILED))
+                .contains(SCHEDULE_LEASE_CHECK)
+                .doesNotContain(RECORD_FAILURE);
+    }
+
+    @Test
+    void a_remembered_entity_starts_by_itself_when_the_lease_is_back() {
+        startRememberedWithoutLease(SUCCEEDED);
+        entity.hasLease = true;
+
+        assertThat(entity.receive(CHECK_LEASE)).containsExactly(OCCUPY_CAPACITY, ADD_TO_REMEMBERED);
+    }
+
+    @Test
+    void a_request_does_not_wait_for_the_lease_check() {
+        startRememberedWithoutLease(SUCCEEDED);
+        entity.hasLease = true;
+
+        assertThat(entity.receive(CALL)).containsExactly(STASH, OCCUPY_CAPACITY, ADD_TO_REMEMBERED);
+    }
+
+    @Test
+    void a_lease_that_is_lost_again_adds_no_second_lease_check() {
+        startRememberedWithoutLease(SUCCEEDED);
+        entity.hasLease = true;
+        entity.receive(CALL);
+        entity.hasLease = false;
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).doesNotContain(SCHEDULE_LEASE_CHECK);
+        assertThat(entity.receive(CHECK_LEASE)).containsExactly(SCHEDULE_LEASE_CHECK);
+    }
+
+    @Test
+    void a_hand_off_does_not_wait_for_the_lease() {
+        startRememberedWithoutLease(SUCCEEDED);
+        entity.isShardStopping = true;
+
+        entity.receive(PASSIVATE);
+
+        assertThat(entity.phase()).isEqualTo(Phase.INACTIVE);
     }
 
     @Test
@@ -302,6 +359,13 @@ class LifecycleTest {
         assertThat(entity.receive(CALL))
                 .containsExactly(
                         ABANDON_WRITE, CLOSE_INSTANCE, RELEASE_CAPACITY, REFUSE_QUEUED_AS_STOPPED, REFUSE_AS_STOPPED);
+    }
+
+    private List<Output> startRememberedWithoutLease(StoreResult registration) {
+        entity.isRemembered = true;
+        entity.hasLease = false;
+        entity.receive(ACTIVATE);
+        return entity.storeAnswers(registration);
     }
 
     private void startWrite() {
