@@ -28,19 +28,20 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Persisted<?> prepareErase();
 
     /**
-     * Creates the reminder request that ends a pause, a backoff or a call's time limit. {@link WorkflowRuntime#onWakeup}
-     * handles it.
+     * Creates the reminder request that ends a pause, a backoff or a call's time limit.
+     * {@link WorkflowRuntime#onWakeup} handles it.
      */
     Request<W, Void> createWakeupRequest(int stepTurn);
 
     /**
-     * Creates the reminder request that fires at a step's deadline. {@link WorkflowRuntime.Inputs#onStepDeadline} handles it.
+     * Creates the reminder request that fires at a step's deadline. {@link WorkflowRuntime.Inputs#onStepDeadline}
+     * handles it.
      */
     Request<W, Void> createDeadlineRequest(int stepTurn);
 
     /**
-     * Creates the request that reports the end of a call to an external service. {@link WorkflowRuntime.Inputs#onCallCompleted}
-     * handles it.
+     * Creates the request that reports the end of a call to an external service.
+     * {@link WorkflowRuntime.Inputs#onCallCompleted} handles it.
      */
     Request<W, Void> createCallCompletedRequest(
             String tag, int failuresAtCallStart, String failure, boolean isRejected);

@@ -15,8 +15,8 @@ import org.apache.pekko.dispatch.ThreadPoolConfig;
  * Gives a Pekko dispatcher a {@link CoalescingExecutor} with as many threads as its {@code fork-join-executor} section
  * specifies. Pekko loads this class by the name in the dispatcher's {@code executor} setting.
  *
- * <p>The threads come from a cached thread pool, which starts every task at once. A fork-join pool may leave a task to a
- * thread that is already running, and the monitor's thread would never get to it.
+ * <p>The threads come from a cached thread pool, which starts every task at once. A fork-join pool may leave a task to
+ * a thread that is already running, and the monitor's thread would never get to it.
  */
 public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigurator {
     /** Waking a second thread pays off only if a processor is likely to be free for it. */

@@ -37,8 +37,8 @@ public interface OutboxTarget {
     /**
      * Checks that all live releases can read a request that an entity on another node is going to store.
      *
-     * @throws dev.muster.sharding.foundation.codec.ReleaseMismatchException if a release that is running, or may be rolled back
-     *     to, could not deliver it
+     * @throws dev.muster.sharding.foundation.codec.ReleaseMismatchException if a release that is running, or may be
+     *     rolled back to, could not deliver it
      */
     default void requireReadable(String senderType, EncodedValue request) {}
 }

@@ -607,8 +607,8 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     }
 
     /**
-     * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to do
-     * with them, so their results remain valid until its handler starts one.
+     * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to
+     * do with them, so their results remain valid until its handler starts one.
      */
     private void onActivated(List<BehaviorOutput> started) {
         for (BehaviorOutput output : started) {

@@ -32,7 +32,8 @@ import org.slf4j.Logger;
  * another node. An entity handles no request until it is on the list. The parent of this actor is the shard's owner
  * actor, which replaces it when it stops after a failed read or write.
  *
- * <p>Each change is one event. One write is in progress at a time, and the changes that arrive meanwhile share the next.
+ * <p>Each change is one event. One write is in progress at a time, and the changes that arrive meanwhile share the
+ * next.
  */
 public final class RememberedEntitiesActor extends AbstractActor {
     private static final Logger LOG = OneLineLogger.of(RememberedEntitiesActor.class);

@@ -120,7 +120,8 @@ public final class ShardHost {
 
     /**
      * Enqueues an operator's command, which activates its entity if needed. The caller need not enter the shard's gate:
-     * the activation is in the map before it checks {@link ShardContext#isStopping}, so it is either passivated or never started.
+     * the activation is in the map before it checks {@link ShardContext#isStopping}, so it is either passivated or
+     * never started.
      */
     void submitRepair(RepairCommand command) {
         String entityId = command.item().entity().id();

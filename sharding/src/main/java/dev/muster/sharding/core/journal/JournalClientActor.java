@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Speaks the journal plugin's protocol for one journal of a {@link PluginStore}, one command at a time. A plugin replies only to actors,
- * and Muster's plugins hold an entity's fence for as long as the actor that recovered it is alive.
+ * Speaks the journal plugin's protocol for one journal of a {@link PluginStore}, one command at a time. A plugin
+ * replies only to actors, and Muster's plugins hold an entity's fence for as long as the actor that recovered it is
+ * alive.
  */
 final class JournalClientActor extends AbstractActor {
     /** A request whose result is the highest sequence number that it has read or written. */

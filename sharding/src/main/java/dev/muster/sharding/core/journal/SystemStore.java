@@ -17,8 +17,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
- * The {@link Store} of an actor system, with the limits on its use. Everything that {@code sharding} stores goes through
- * it. Unless a {@link StoreSetup} selects another store, it is the {@link PluginStore}. Thread safe.
+ * The {@link Store} of an actor system, with the limits on its use. Everything that {@code sharding} stores goes
+ * through it. Unless a {@link StoreSetup} selects another store, it is the {@link PluginStore}. Thread safe.
  */
 public final class SystemStore implements Extension {
     private static final PerSystemExtensionId<SystemStore> ID = new PerSystemExtensionId<>(StoreSetup::select);
@@ -80,8 +80,8 @@ public final class SystemStore implements Extension {
     }
 
     /**
-     * Opens a journal of Muster's own, such as a shard's list. Many entities may be waiting for its recovery, so it does
-     * not queue behind the recoveries of entities.
+     * Opens a journal of Muster's own, such as a shard's list. Many entities may be waiting for its recovery, so it
+     * does not queue behind the recoveries of entities.
      */
     public JournalSession openBookkeepingJournal(String persistenceId) {
         return new JournalSession(this, persistenceId, true);

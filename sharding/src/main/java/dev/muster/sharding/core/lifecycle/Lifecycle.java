@@ -173,7 +173,9 @@ public final class Lifecycle {
         };
     }
 
-    /** Continues after a change to the list of remembered entities. A failed list reports to all entities of its shard. */
+    /**
+     * Continues after a change to the list of remembered entities. A failed list reports to all entities of its shard.
+     */
     public List<Output> onRememberedListUpdated(boolean hasSucceeded, Conditions conditions) {
         return switch (phase) {
             case REGISTERING -> hasSucceeded ? createInstance() : List.of(Output.FAIL_START);

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores an entity's whole state as a durable state. Each write carries the fence and the previous revision plus one, so the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
+ * Stores an entity's whole state as a durable state. Each write carries the fence and the previous revision plus one,
+ * so the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
  * {@link PatchLog} instead.
  */
 final class StateStorage implements EntityStorage {

@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a value with what a constructor has made of it. It is more lenient than {@code equals}, because a constructor
- * may copy arrays and change the class of a collection.
+ * Compares a value with what a constructor has made of it. It is more lenient than {@code equals}, because a
+ * constructor may copy arrays and change the class of a collection.
  */
 enum ContentEquality {
     /** The order of lists and arrays is part of their content. */

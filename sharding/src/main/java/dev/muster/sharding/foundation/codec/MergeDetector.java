@@ -19,8 +19,8 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * Decodes a set, and fails if it ends up with fewer elements than were stored. A schema cannot show that if the elements
- * have their own {@code equals} or {@code compareTo}. Only the release check decodes this way.
+ * Decodes a set, and fails if it ends up with fewer elements than were stored. A schema cannot show that if the
+ * elements have their own {@code equals} or {@code compareTo}. Only the release check decodes this way.
  */
 final class MergeDetector extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;

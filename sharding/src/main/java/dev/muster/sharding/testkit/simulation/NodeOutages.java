@@ -32,7 +32,9 @@ final class NodeOutages {
         this.cluster = cluster;
     }
 
-    /** Pauses a healthy node, and returns for how many nanoseconds. The trace shows the fault at {@code participant}. */
+    /**
+     * Pauses a healthy node, and returns for how many nanoseconds. The trace shows the fault at {@code participant}.
+     */
     long pause(SimulatedNode node, String participant, String circumstance) {
         node.pause();
         node.expireLeaseAfter(LEASE.toNanos());

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * the store, and crashes and restarts the nodes.
  *
  * <p>Membership and placement are not simulated. The seed assigns each entity to a node for the whole run, and a node
- * that crashes or stays without a lease is replaced in the same position after a failover time. To its entities, that is the same as moving to a
- * survivor. Not thread safe.
+ * that crashes or stays without a lease is replaced in the same position after a failover time. To its entities, that
+ * is the same as moving to a survivor. Not thread safe.
  */
 public final class SimulatedCluster implements AutoCloseable {
     private static final Duration MIN_FAILOVER = Duration.ofMillis(500);

@@ -63,8 +63,8 @@ import scala.concurrent.ExecutionContext;
 /**
  * One incarnation of a node in a simulation, with everything that a real node keeps in memory. When it crashes, its
  * tasks are no longer run and its messages no longer sent, and a new instance takes its place. It can also be replaced
- * while it still runs; see {@link NodeOutages}. The test has a node of its own, which hosts no entities and never fails.
- * Not thread safe.
+ * while it still runs; see {@link NodeOutages}. The test has a node of its own, which hosts no entities and never
+ * fails. Not thread safe.
  */
 public final class SimulatedNode
         implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, WorkflowFeatures {
@@ -211,8 +211,8 @@ public final class SimulatedNode
     }
 
     /**
-     * Answers the lease check of an entity. Each check is an opportunity for the lease to expire, so it can do so between
-     * any two of them, even if no virtual time passes.
+     * Answers the lease check of an entity. Each check is an opportunity for the lease to expire, so it can do so
+     * between any two of them, even if no virtual time passes.
      */
     boolean checkLease() {
         RunningEntity entity = currentEntity;

@@ -4,8 +4,8 @@
  *
  * <p>Everything from an entity reference to the journal session is production code. This package replaces only the
  * clock and the threads ({@link dev.muster.sharding.testkit.simulation.VirtualScheduler}), the cluster and its network
- * ({@link dev.muster.sharding.testkit.simulation.SimulatedCluster}), and the store. The approach follows J. Zhou et al.,
- * "FoundationDB: A Distributed Unbundled Transactional Key Value Store" (SIGMOD 2021), section 4.
+ * ({@link dev.muster.sharding.testkit.simulation.SimulatedCluster}), and the store. The approach follows J. Zhou et
+ * al., "FoundationDB: A Distributed Unbundled Transactional Key Value Store" (SIGMOD 2021), section 4.
  */
 @Internal
 @NullMarked
