@@ -54,6 +54,14 @@ public interface Journal {
     CompletableFuture<?> append(List<JournalEntry> entries);
 
     /**
+     * Stores entries that do not depend on each other, which works even if the store has no atomic write of several
+     * entries. After a failure, any of them may have been stored.
+     */
+    default CompletableFuture<?> appendEach(List<JournalEntry> entries) {
+        return append(entries);
+    }
+
+    /**
      * Deletes the entries up to a sequence number. A number above the highest stored one, other than
      * {@code Long.MAX_VALUE}, also makes future entries continue after that number; this is how an entity is erased.
      */

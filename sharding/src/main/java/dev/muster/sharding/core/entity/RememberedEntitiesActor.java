@@ -163,7 +163,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
             changes.add(unwritten.remove());
         }
         whenComplete(
-                journal.append(
+                journal.appendEach(
                         lastSequenceNr + 1, changes.stream().map(Change::event).toList()),
                 written -> {
                     isWriting = false;

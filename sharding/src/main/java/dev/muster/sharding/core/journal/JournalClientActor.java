@@ -34,7 +34,7 @@ final class JournalClientActor extends AbstractActor {
             JournalProtocol.ReplayMessages request, Consumer<PersistentRepr> consumer, CompletableFuture<Long> result)
             implements Command {}
 
-    record Append(List<PersistentRepr> entries, CompletableFuture<Long> result) implements Command {}
+    record Append(List<PersistentRepr> entries, boolean isAtomic, CompletableFuture<Long> result) implements Command {}
 
     private final ActorRef journal;
     private final Duration replayTimeout;
@@ -66,17 +66,24 @@ final class JournalClientActor extends AbstractActor {
             journal.tell(replay.request(), getSelf());
         } else if (message instanceof Append append) {
             current = append;
-            PersistentEnvelope write = new AtomicWrite(
-                    CollectionConverters.asScala(append.entries()).toList());
+            List<PersistentEnvelope> writes = append.isAtomic()
+                    ? List.of(toAtomicWrite(append.entries()))
+                    : append.entries().stream()
+                            .map(entry -> toAtomicWrite(List.of(entry)))
+                            .toList();
             journal.tell(
                     new JournalProtocol.WriteMessages(
-                            CollectionConverters.asScala(List.of(write)).toList(), getSelf(), 1),
+                            CollectionConverters.asScala(writes).toList(), getSelf(), 1),
                     getSelf());
         } else if (current instanceof Replay replay) {
             onReplayResponse(replay, message);
         } else if (current instanceof Append append) {
             onWriteResponse(append, message);
         }
+    }
+
+    private static PersistentEnvelope toAtomicWrite(List<PersistentRepr> entries) {
+        return new AtomicWrite(CollectionConverters.asScala(entries).toList());
     }
 
     private void onReplayResponse(Replay replay, Object response) {
@@ -95,7 +102,7 @@ final class JournalClientActor extends AbstractActor {
         }
     }
 
-    /** The journal responds once for each entry, and all entries of an atomic write have the same outcome. */
+    /** The journal responds once for each entry, in order. */
     private void onWriteResponse(Append append, Object response) {
         long last = append.entries().get(append.entries().size() - 1).sequenceNr();
         if (response instanceof JournalProtocol.WriteMessageSuccess success

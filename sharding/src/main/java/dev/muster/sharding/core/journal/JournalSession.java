@@ -116,13 +116,22 @@ public final class JournalSession {
      * {@link RejectedWriteException} if nothing was stored and the fence is still held.
      */
     public CompletableFuture<?> append(long firstSequenceNr, List<?> payloads) {
+        return system.limitJournalCall(journal.append(toEntries(firstSequenceNr, payloads)));
+    }
+
+    /** Like {@link #append}, but {@linkplain Journal#appendEach without atomicity}. */
+    public CompletableFuture<?> appendEach(long firstSequenceNr, List<?> payloads) {
+        return system.limitJournalCall(journal.appendEach(toEntries(firstSequenceNr, payloads)));
+    }
+
+    private List<JournalEntry> toEntries(long firstSequenceNr, List<?> payloads) {
         long nowMillis = system.platform().currentTimeMillis();
         String writerId = WRITER_PREFIX + Long.toHexString(writer);
         List<JournalEntry> entries = new ArrayList<>(payloads.size());
         for (Object payload : payloads) {
             entries.add(new JournalEntry(firstSequenceNr + entries.size(), payload, nowMillis, writerId));
         }
-        return system.limitJournalCall(journal.append(entries));
+        return entries;
     }
 
     /**

@@ -192,9 +192,18 @@ public final class PluginStore implements Store {
 
         @Override
         public CompletableFuture<?> append(List<JournalEntry> entries) {
+            return append(entries, true);
+        }
+
+        private CompletableFuture<?> append(List<JournalEntry> entries, boolean isAtomic) {
             List<PersistentRepr> events = new ArrayList<>(entries.size());
             entries.forEach(entry -> events.add(PluginValues.toEvent(persistenceId, entry)));
-            return send(new JournalClientActor.Append(events, new CompletableFuture<>()));
+            return send(new JournalClientActor.Append(events, isAtomic, new CompletableFuture<>()));
+        }
+
+        @Override
+        public CompletableFuture<?> appendEach(List<JournalEntry> entries) {
+            return append(entries, false);
         }
 
         @Override
