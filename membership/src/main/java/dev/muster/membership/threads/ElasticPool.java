@@ -19,6 +19,18 @@ final class ElasticPool extends ThreadPoolExecutor {
                 ElasticPool::enqueue);
     }
 
+    @Override
+    public void execute(Runnable task) {
+        while (true) {
+            try {
+                super.execute(task);
+                return;
+            } catch (NoThreadException retry) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+
     private static void enqueue(Runnable task, ThreadPoolExecutor pool) {
         if (pool.isShutdown()) {
             throw new RejectedExecutionException("The thread pool has been shut down");
@@ -26,7 +38,15 @@ final class ElasticPool extends ThreadPoolExecutor {
         ((HandOffQueue) pool.getQueue()).enqueue(task);
         // The last thread may have ended since the pool was found to be full.
         if ((pool.getPoolSize() == 0 || pool.isShutdown()) && pool.remove(task)) {
-            pool.execute(task);
+            throw new NoThreadException();
+        }
+    }
+
+    /** Makes {@link #execute} try again. It may have to do so often while another caller is starting the only thread. */
+    @SuppressWarnings("serial") // Never serialized.
+    private static final class NoThreadException extends RuntimeException {
+        NoThreadException() {
+            super(null, null, false, false);
         }
     }
 }
