@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 final class CoarseTimeouts {
     private static final Duration SWEEP_INTERVAL = Duration.ofMillis(50);
 
-    private record Watched(CompletableFuture<?> future, long deadlineNanos) {}
+    /** A busy store has thousands of operations that outlast one sweep, but few that take this long. */
+    private static final long MAX_WATCH_NANOS = Duration.ofSeconds(1).toNanos();
+
+    private record Watched(CompletableFuture<?> future, long startNanos, long deadlineNanos) {}
 
     private final NodeThreads threads;
     private List<Watched> watched = new ArrayList<>();
@@ -24,15 +27,20 @@ final class CoarseTimeouts {
         this.threads = threads;
     }
 
-    synchronized void add(CompletableFuture<?> future, Duration timeout) {
-        watched.add(new Watched(future, System.nanoTime() + timeout.toNanos()));
+    void add(CompletableFuture<?> future, Duration timeout) {
+        long nowNanos = System.nanoTime();
+        watch(new Watched(future, nowNanos, nowNanos + timeout.toNanos()));
+    }
+
+    private synchronized void watch(Watched entry) {
+        watched.add(entry);
         if (!isSweepScheduled) {
             isSweepScheduled = true;
             threads.delayed(SWEEP_INTERVAL).execute(this::sweep);
         }
     }
 
-    /** Hands the few futures that are still incomplete over to the node's timer. */
+    /** Hands the few futures that are slow or about to expire over to the node's timer. */
     @SuppressWarnings("FutureReturnValueIgnored") // orTimeout returns the same future.
     private void sweep() {
         List<Watched> swept;
@@ -42,6 +50,16 @@ final class CoarseTimeouts {
             isSweepScheduled = false;
         }
         long nowNanos = System.nanoTime();
-        swept.forEach(entry -> threads.orTimeout(entry.future(), Duration.ofNanos(entry.deadlineNanos() - nowNanos)));
+        for (Watched entry : swept) {
+            if (entry.future().isDone()) {
+                continue;
+            }
+            long remainingNanos = entry.deadlineNanos() - nowNanos;
+            if (nowNanos - entry.startNanos() < MAX_WATCH_NANOS && remainingNanos > MAX_WATCH_NANOS) {
+                watch(entry);
+            } else {
+                threads.orTimeout(entry.future(), Duration.ofNanos(remainingNanos));
+            }
+        }
     }
 }
