@@ -594,6 +594,7 @@
               dev.muster.sharding.foundation,
               dev.muster.sharding.foundation.codec,
               dev.muster.sharding.foundation.json,
+              dev.muster.sharding.foundation.memory,
               dev.muster.sharding.foundation.observation,
               dev.muster.sharding.foundation.request,
               dev.muster.sharding.foundation.schema,

@@ -25,11 +25,13 @@ class ShardingLayersTest {
             foundation.schema:
             foundation.codec:        spi foundation.schema
             foundation.json:         foundation.codec foundation.schema
+            foundation.memory:       foundation.codec
             foundation.observation:  foundation.codec
             foundation.threads:      foundation.codec
-            foundation.request:      foundation.codec foundation.observation foundation.threads
-            foundation.watch:        foundation.codec foundation.request
-            foundation.subscription: foundation.codec foundation.request foundation.threads foundation.watch
+            foundation.request:      foundation.codec foundation.memory foundation.observation foundation.threads
+            foundation.watch:        foundation.codec foundation.memory foundation.request
+            foundation.subscription: foundation.codec foundation.memory
+            foundation.subscription: foundation.request foundation.threads foundation.watch
             threads:                 foundation.threads
             core.lifecycle:
             core.journal:            foundation.*
@@ -60,7 +62,7 @@ class ShardingLayersTest {
     /** What the other modules, or some of their packages, may use. */
     private static final Map<String, List<String>> MODULES = parse("""
             runtime:                bridge bridge.startup cluster.placement cluster.release
-            runtime:                foundation.observation foundation.subscription foundation.threads
+            runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
             runtime.api:            foundation.json foundation.schema
             runtime.consumer:       testkit.simulation

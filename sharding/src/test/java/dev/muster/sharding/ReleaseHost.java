@@ -17,6 +17,7 @@ import dev.muster.sharding.core.storage.RebuildLimiter;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.MessageLimit;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -148,6 +149,7 @@ final class ReleaseHost<E extends Entity<E>> {
                 kit.system().classicSystem(),
                 typeContext,
                 EntityThreads.of(kit.system()),
+                MemoryBudget.of(kit.system()),
                 NodeLease.of(kit.system())::isValid,
                 "here");
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())

@@ -93,6 +93,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.WORKFLOW_GRAPHS);
         roles.add(MessageRoles.OPEN_WORKFLOW_STEPS);
         roles.add(MessageRoles.WATCHES);
+        roles.add(MessageRoles.BACK_PRESSURE);
         roles.add(MessageRoles.LOAD_REPORTS);
         roles.add(MessageRoles.STORE_REPORTS);
         roles.add(MessageRoles.NARROWER_READERS);

@@ -16,6 +16,7 @@ import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.release.MessageRoles;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -182,6 +183,7 @@ public final class SettingsReader {
             Config muster = merged.getConfig(ROOT);
             requireJournalFileUnset(muster.getString("persistence.sqlite.file"));
             MessageRoles.limitRole(merged); // validates muster.largest-message
+            MemoryBudget.fromConfig(merged); // validates muster.memory-budget
             ShardingConfig.validate(merged);
             return new NodeSettings(
                     muster.getString("cluster-name"),

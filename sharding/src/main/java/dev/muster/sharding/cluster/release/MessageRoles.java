@@ -40,6 +40,9 @@ public final class MessageRoles {
     /** The role of a member that stops storing the events and states that a joining release cannot read. */
     public static final String NARROWER_READERS = MembershipView.INTERNAL_ROLE_PREFIX + "narrower-readers";
 
+    /** The role of a member that takes back its queued requests in a hand-off, and pauses them when told to. */
+    public static final String BACK_PRESSURE = MembershipView.INTERNAL_ROLE_PREFIX + "back-pressure";
+
     private MessageRoles() {}
 
     /**

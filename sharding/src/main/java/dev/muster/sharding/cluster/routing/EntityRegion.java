@@ -82,6 +82,7 @@ public final class EntityRegion implements EntityGateway {
                 node.system(),
                 typeContext,
                 EntityThreads.of(node.system()),
+                node.asks().budget(),
                 node.lease()::isValid,
                 node.self().address());
         this.extractor = new ShardMessageExtractor(settings.shards());

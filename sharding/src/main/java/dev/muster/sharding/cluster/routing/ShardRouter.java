@@ -14,6 +14,7 @@ import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.ShardHost;
 import dev.muster.sharding.foundation.observation.EntityStep;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
@@ -156,14 +157,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      * Delivers a message from another node. Fails it if this node no longer owns the shard in the given ownership
      * epoch.
      */
-    void deliverFromRemote(RequestDelivery delivery, long epoch) {
+    Admission deliverFromRemote(RequestDelivery delivery, long epoch) {
         int ticket = gate.enter();
         try {
             ShardHost localHost = host;
             if (localHost != null && localHost.epoch() == epoch) {
                 region.recordDelivery(delivery.entityId(), shard);
                 localHost.deliver(delivery);
-                return;
+                return Admission.ACCEPTED;
             }
         } finally {
             gate.exit(ticket);
@@ -173,6 +174,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 .fail(
                         ReplyStatus.NOT_OWNER,
                         delivery.label() + " moved to another node before it received this request; nothing was done");
+        return Admission.ACCEPTED;
     }
 
     /**

@@ -19,6 +19,7 @@ import dev.muster.sharding.cluster.transport.TransportHandler;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -336,8 +337,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     @Override
-    public void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
-        router(delivery.entityType(), shard).ifPresent(router -> router.deliverFromRemote(delivery, epoch));
+    public Admission onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
+        return router(delivery.entityType(), shard)
+                .map(router -> router.deliverFromRemote(delivery, epoch))
+                .orElse(Admission.ACCEPTED);
     }
 
     @Override
@@ -439,6 +442,11 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
             return hasRoleIfSelfHasIt(roles, MessageRoles.WATCHES);
         }
         return key instanceof IdempotencyKey ? supportsIdempotencyKeys(roles) : supportsOutboxMessages(roles);
+    }
+
+    @Override
+    public boolean supportsBackPressure(NodeId node) {
+        return hasRoleIfSelfHasIt(rolesOf(node), MessageRoles.BACK_PRESSURE);
     }
 
     private boolean supportsOutboxMessages(Set<String> roles) {

@@ -3,14 +3,7 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,96 +58,6 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             this.node = node;
             this.session = session;
             this.creditTo = creditTo;
-        }
-    }
-
-    /**
-     * Dispatches the messages of one batch. Replies are collected and completed together on another executor, because
-     * their callbacks may block.
-     */
-    private final class BatchDispatcher implements StreamItemCodec.Handler {
-        private final NodeId from;
-        private final ChunkAssembler assembler;
-        private final ReplyTo tellReplyTo;
-        private final List<StreamItem.Reply> replies = new ArrayList<>();
-
-        BatchDispatcher(SenderState senderState) {
-            this.from = senderState.node;
-            this.assembler = senderState.assembler;
-            this.tellReplyTo = new RemoteTell(transport, from, binding.stream());
-        }
-
-        @Override
-        public void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis) {
-            TypeProtocol protocol = transport.protocols().find(delivery.entityType());
-            if (protocol == null) {
-                rejectUnknownType(delivery, correlationId);
-                return;
-            }
-            ReplyTo replyTo = correlationId == StreamItemCodec.NO_CORRELATION_ID
-                    ? tellReplyTo
-                    : newRemoteAsk(correlationId, timeoutMillis, protocol);
-            RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
-            dispatchSafely(() -> binding.handler().onRequest(from, shard, epoch, withReplyTo));
-        }
-
-        @Override
-        public void onReply(StreamItem.Reply reply) {
-            replies.add(reply);
-        }
-
-        @Override
-        public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
-            dispatchSafely(() -> binding.handler().onFlushMarker(from, binding.stream(), flushMarker));
-        }
-
-        @Override
-        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
-            transport
-                    .replyExecutor()
-                    .execute(() -> binding.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
-        }
-
-        @Override
-        public void onChunk(MessageChunk chunk) {
-            Cbor message = assembler.addChunk(chunk);
-            if (message != null) {
-                StreamItemCodec.readReassembled(message, this);
-            }
-        }
-
-        @Override
-        public void onUnknownKind() {
-            transport.counters().unknownItems.increment();
-        }
-
-        private ReplyTo newRemoteAsk(long correlationId, long timeoutMillis, TypeProtocol protocol) {
-            return new RemoteAsk(replyStream(), correlationId, timeoutMillis, protocol, transport.protocols());
-        }
-
-        private OutboundStream replyStream() {
-            return transport.streamsTo(from).streamAt(binding.stream());
-        }
-
-        private void rejectUnknownType(RequestDelivery delivery, long correlationId) {
-            transport.counters().unserializableMessages.increment();
-            if (correlationId != StreamItemCodec.NO_CORRELATION_ID) {
-                String text = transport.self().address() + " has no entity type " + delivery.entityType();
-                replyStream().sendReply(correlationId, EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, text));
-            }
-        }
-
-        private void dispatchSafely(Runnable action) {
-            try {
-                action.run();
-            } catch (RuntimeException failure) {
-                transport.counters().failures.increment();
-                LOG.error("Failed to dispatch a message from [{}]", from, failure);
-            }
-        }
-
-        private void dispatchReplies() {
-            replies.forEach(reply -> binding.handler().onReply(reply.correlationId(), reply.answer()));
         }
     }
 
@@ -214,7 +117,8 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     }
 
     private void dispatchBatch(StreamBatch batch, SenderState senderState) {
-        BatchDispatcher dispatcher = new BatchDispatcher(senderState);
+        BatchDispatcher dispatcher = new BatchDispatcher(
+                transport, binding.stream(), senderState.node, senderState.assembler, (delivery, admission) -> {});
         try {
             int count = StreamItemCodec.read(batch.items(), dispatcher);
             if (count != batch.messageCount()) {
@@ -224,9 +128,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             transport.counters().malformedFrames.increment();
             LOG.debug("Received a malformed batch from [{}]: [{}]", batch.from(), malformed.getMessage());
         }
-        if (!dispatcher.replies.isEmpty()) {
-            transport.replyExecutor().execute(dispatcher::dispatchReplies);
-        }
+        dispatcher.dispatchReplies();
     }
 
     /**

@@ -111,6 +111,10 @@ public final class OutboundStream implements Runnable {
         this.sequencer = new SendSequencer(receiver::needsChunking);
     }
 
+    int number() {
+        return destination.stream();
+    }
+
     RemoteReceiver receiver() {
         return receiver;
     }

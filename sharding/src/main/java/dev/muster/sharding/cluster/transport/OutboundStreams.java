@@ -42,6 +42,16 @@ public final class OutboundStreams {
         streams.forEach(stream -> stream.enqueue(flushMarker));
     }
 
+    /** Enqueues an item of a hand-off on the stream with the given number, regardless of any limit. */
+    public void send(int stream, StreamItem item) {
+        streams.get(stream).enqueue(item);
+    }
+
+    /** Returns the number of items that have not been sent yet. */
+    public int queuedCount() {
+        return streams.stream().mapToInt(OutboundStream::queuedCount).sum();
+    }
+
     /** Returns the stream with the given number, from 0 to 3. */
     OutboundStream streamAt(int number) {
         return streams.get(number);

@@ -104,7 +104,7 @@ final class RemoteReceiver {
             failAsync(request.delivery(), ReplyStatus.NOT_OWNER, text);
         } else if (item instanceof StreamItem.Reply) {
             transport.counters().unsentReplies.increment();
-        } else if (item instanceof StreamItem.ReturnedTell) {
+        } else if (item instanceof StreamItem.ReturnedTell || item instanceof StreamItem.HandedBack) {
             transport.counters().undeliveredRequests.increment();
         }
     }

@@ -38,7 +38,7 @@ final class SendSequencer {
     /** The number of requests that are waiting in lanes, for each shard. */
     private final Map<ShardKey, Integer> waitingRequestsByShard = new HashMap<>();
     /** The flush markers that must wait for requests in lanes. */
-    private final List<StreamItem.FlushMarker> waitingMarkers = new ArrayList<>();
+    private final List<StreamItem.Marker> waitingMarkers = new ArrayList<>();
     /** The items that waited behind a finished large message. They may include other large messages. */
     private final Deque<StreamItem> released = new ArrayDeque<>();
 
@@ -80,8 +80,8 @@ final class SendSequencer {
         lane.forEach(this::decrementWaitingRequests);
         lane.remove();
         released.addAll(lane);
-        waitingMarkers.removeIf(flushMarker ->
-                !waitingRequestsByShard.containsKey(shardKeyOf(flushMarker)) && released.add(flushMarker));
+        waitingMarkers.removeIf(
+                marker -> !waitingRequestsByShard.containsKey(shardKeyOf(marker)) && released.add(marker));
     }
 
     /** Removes and returns any message, large or small, or null if there is none. */
@@ -96,14 +96,14 @@ final class SendSequencer {
     }
 
     private boolean parkIfBlocked(StreamItem item) {
-        if (item instanceof StreamItem.FlushMarker flushMarker) {
-            return waitingRequestsByShard.containsKey(shardKeyOf(flushMarker)) && waitingMarkers.add(flushMarker);
+        if (item instanceof StreamItem.Marker marker) {
+            return waitingRequestsByShard.containsKey(shardKeyOf(marker)) && waitingMarkers.add(marker);
         }
         boolean opensLane = isLarge.test(item);
         if (lanes.isEmpty() && !opensLane) {
             return false;
         }
-        Object key = item instanceof StreamItem.Request request
+        Object key = item instanceof StreamItem.OfEntity request
                 ? new EntityKey(
                         request.delivery().entityType(), request.delivery().entityId())
                 : new Object(); // Other items need no ordering.
@@ -111,24 +111,24 @@ final class SendSequencer {
             return false;
         }
         lanes.computeIfAbsent(key, absent -> new ArrayDeque<>()).add(item);
-        if (item instanceof StreamItem.Request request) {
+        if (item instanceof StreamItem.OfEntity request) {
             waitingRequestsByShard.merge(shardKeyOf(request), 1, Integer::sum);
         }
         return true;
     }
 
     private void decrementWaitingRequests(StreamItem item) {
-        if (item instanceof StreamItem.Request request) {
+        if (item instanceof StreamItem.OfEntity request) {
             waitingRequestsByShard.computeIfPresent(
                     shardKeyOf(request), (shard, count) -> count == 1 ? null : count - 1);
         }
     }
 
-    private static ShardKey shardKeyOf(StreamItem.Request request) {
+    private static ShardKey shardKeyOf(StreamItem.OfEntity request) {
         return new ShardKey(request.delivery().entityType(), request.shard());
     }
 
-    private static ShardKey shardKeyOf(StreamItem.FlushMarker flushMarker) {
-        return new ShardKey(flushMarker.entityType(), flushMarker.shard());
+    private static ShardKey shardKeyOf(StreamItem.Marker marker) {
+        return new ShardKey(marker.entityType(), marker.shard());
     }
 }

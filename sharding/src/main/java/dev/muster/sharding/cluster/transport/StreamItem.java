@@ -13,8 +13,27 @@ public sealed interface StreamItem {
      */
     int payloadBytes();
 
+    /** An item that stays in order with the others of its entity. */
+    sealed interface OfEntity extends StreamItem {
+        int shard();
+
+        RequestDelivery delivery();
+    }
+
+    /** An item that stays behind the earlier items of its shard's entities. */
+    sealed interface Marker extends StreamItem {
+        String entityType();
+
+        int shard();
+
+        @Override
+        default int payloadBytes() {
+            return 0;
+        }
+    }
+
     /** A request to an entity, addressed to one ownership epoch of its shard. */
-    record Request(int shard, long epoch, RequestDelivery delivery) implements StreamItem {
+    record Request(int shard, long epoch, RequestDelivery delivery) implements OfEntity {
         @Override
         public int payloadBytes() {
             return payloadBytesOf(delivery);
@@ -45,7 +64,31 @@ public sealed interface StreamItem {
     }
 
     /** Follows the last request that is sent to a shard in an ownership epoch. */
-    record FlushMarker(String entityType, int shard, long epoch, long round) implements StreamItem {
+    record FlushMarker(String entityType, int shard, long epoch, long round) implements Marker {}
+
+    /**
+     * A request that was still queued when its shard stopped. The receiver sent it, and now sends it to the next owner.
+     *
+     * @param correlationId identifies an ask, whose content the receiver still has; 0 for a tell
+     */
+    record HandedBack(int shard, long epoch, RequestDelivery delivery, long correlationId) implements OfEntity {
+        public boolean isTell() {
+            return correlationId == StreamItemCodec.NO_CORRELATION_ID;
+        }
+
+        @Override
+        public int payloadBytes() {
+            return isTell() ? payloadBytesOf(delivery) : 0;
+        }
+    }
+
+    /** Follows the last request that a shard hands back on a stream. The receiver echoes it as a confirmation. */
+    record HandBackMarker(String entityType, int shard, long epoch, boolean isEcho) implements Marker {}
+
+    /** Announces that the sending node is shutting down, so that it should not be given any requests to forward. */
+    enum Leaving implements StreamItem {
+        INSTANCE;
+
         @Override
         public int payloadBytes() {
             return 0;

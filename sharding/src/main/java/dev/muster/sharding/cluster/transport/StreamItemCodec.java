@@ -43,6 +43,9 @@ public final class StreamItemCodec {
     private static final int SETTLEMENT_QUERY = 8;
 
     private static final int POLL = 9;
+    private static final int HANDED_BACK = 10;
+    private static final int HAND_BACK_MARKER = 11;
+    private static final int LEAVING = 12;
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
 
@@ -69,6 +72,12 @@ public final class StreamItemCodec {
         void onFlushMarker(StreamItem.FlushMarker flushMarker);
 
         void onTellReturned(StreamItem.ReturnedTell returnedTell);
+
+        void onHandedBack(StreamItem.HandedBack request);
+
+        void onHandBackMarker(StreamItem.HandBackMarker marker);
+
+        void onLeaving();
 
         /**
          * Receives a chunk of a large message. Once all chunks have arrived, {@link #readReassembled} decodes the
@@ -112,8 +121,41 @@ public final class StreamItemCodec {
                     .writeString(returnedTell.reason());
             WireFields.write(delivery.encodeRequest(protocols), out);
             writeTrace(delivery, out);
+        } else if (item instanceof StreamItem.HandedBack request) {
+            writeHandedBack(request, protocols, out);
+        } else if (item instanceof StreamItem.HandBackMarker marker) {
+            out.writeString(marker.entityType())
+                    .writeVarint(marker.shard())
+                    .writeVarint(marker.epoch())
+                    .writeVarint(marker.isEcho() ? 1 : 0);
         }
         return new Cbor(out.toBytes());
+    }
+
+    private static void writeHandedBack(StreamItem.HandedBack request, ProtocolRegistry protocols, FrameWriter out) {
+        RequestDelivery delivery = request.delivery();
+        out.writeVarint(request.shard())
+                .writeVarint(request.epoch())
+                .writeString(delivery.entityType())
+                .writeString(delivery.entityId())
+                .writeVarint(request.correlationId());
+        if (request.isTell()) {
+            WireFields.write(delivery.encodeRequest(protocols), out);
+            writeTrace(delivery, out);
+        }
+    }
+
+    private static StreamItem.HandedBack readHandedBack(FrameReader in, int end) {
+        int shard = WireFields.readShard(in);
+        long epoch = in.readVarint();
+        String entityType = WireFields.readName(in);
+        String entityId = WireFields.readName(in);
+        long correlationId = in.readVarint();
+        EncodedValue request =
+                correlationId == NO_CORRELATION_ID ? WireFields.readEncoded(in) : SettlementQueryKey.NO_REQUEST;
+        RequestDelivery delivery =
+                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end));
+        return new StreamItem.HandedBack(shard, epoch, delivery, correlationId);
     }
 
     /**
@@ -234,6 +276,24 @@ public final class StreamItemCodec {
                 in.endSection(end);
                 handler.onTellReturned(returnedTell);
             }
+            case HANDED_BACK -> {
+                StreamItem.HandedBack request = readHandedBack(in, end);
+                in.endSection(end);
+                handler.onHandedBack(request);
+            }
+            case HAND_BACK_MARKER -> {
+                StreamItem.HandBackMarker marker = new StreamItem.HandBackMarker(
+                        WireFields.readName(in),
+                        WireFields.readShard(in),
+                        in.readVarint(),
+                        in.readVarintAtMost(1) == 1);
+                in.endSection(end);
+                handler.onHandBackMarker(marker);
+            }
+            case LEAVING -> {
+                in.endSection(end);
+                handler.onLeaving();
+            }
             default -> {
                 in.endSection(end);
                 handler.onUnknownKind();
@@ -292,6 +352,15 @@ public final class StreamItemCodec {
         }
         if (item instanceof StreamItem.ReturnedTell) {
             return RETURNED_TELL;
+        }
+        if (item instanceof StreamItem.HandedBack) {
+            return HANDED_BACK;
+        }
+        if (item instanceof StreamItem.HandBackMarker) {
+            return HAND_BACK_MARKER;
+        }
+        if (item instanceof StreamItem.Leaving) {
+            return LEAVING;
         }
         return item instanceof StreamItem.Reply ? REPLY : FLUSH_MARKER;
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -10,11 +11,23 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
  * those nodes support. Each inbound stream calls it with one message at a time. It must not block.
  */
 public interface TransportHandler {
-    /** Handles an encoded request for an entity type that is registered on this node. */
-    void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery);
+    /**
+     * Handles an encoded request for an entity type that is registered on this node. If the result is not
+     * {@code ACCEPTED}, an ask has been refused. A tell is queued in any case, so its sender has to slow down.
+     */
+    Admission onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery);
 
     /** Handles a flush marker: the node sends nothing more to the shard on this stream in that ownership epoch. */
     void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker);
+
+    /** Handles a request from this node that its shard has not handled before it stopped. */
+    default void onHandedBack(NodeId from, StreamItem.HandedBack request) {}
+
+    /** Handles the marker behind the requests that a shard has handed back on a stream, or its echo. */
+    default void onHandBackMarker(NodeId from, int stream, StreamItem.HandBackMarker marker) {}
+
+    /** Called when another node has begun to shut down. */
+    default void onLeaving(NodeId node) {}
 
     /** Handles a tell from this node that the receiver cannot execute yet. Called on the reply executor. */
     void onTellReturned(RequestDelivery delivery, String reason);
@@ -39,6 +52,11 @@ public interface TransportHandler {
      * from any thread.
      */
     boolean supportsNotYetStatus(NodeId node);
+
+    /** Returns whether a node takes back its queued requests and pauses them when told to. Called from any thread. */
+    default boolean supportsBackPressure(NodeId node) {
+        return true;
+    }
 
     /** Called when a node has been removed, so that the asks sent to it can be failed. */
     void onNodeRemoved(NodeId node);

@@ -5,6 +5,7 @@ import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
 import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
@@ -41,6 +42,7 @@ public final class LocalEntities {
     private final Platform platform;
     private final EntityTypeContext typeContext;
     private final TypeStorage storage;
+    private final MemoryBudget budget;
     private final BooleanSupplier hasLease;
     private final String nodeAddress;
     private final EntityTypeObserver observer;
@@ -65,6 +67,7 @@ public final class LocalEntities {
             ActorSystem system,
             EntityTypeContext typeContext,
             EntityExecutor threads,
+            MemoryBudget budget,
             BooleanSupplier hasLease,
             String nodeAddress) {
         this.nodeAddress = nodeAddress;
@@ -77,6 +80,7 @@ public final class LocalEntities {
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
         this.typeContext = typeContext;
         this.storage = typeContext.createStorage();
+        this.budget = budget;
         this.hasLease = hasLease;
         this.counters = ShardingStats.of(system);
         this.maxQueuedRequests =
@@ -106,6 +110,10 @@ public final class LocalEntities {
     /** Returns the source of timers and spans for this entity type. */
     public EntityTypeObserver observer() {
         return observer;
+    }
+
+    MemoryBudget budget() {
+        return budget;
     }
 
     ShardingStats counters() {

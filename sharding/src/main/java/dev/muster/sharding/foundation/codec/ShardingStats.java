@@ -15,6 +15,14 @@ public final class ShardingStats implements Extension {
     public final LongAdder unserializableMessages = new LongAdder();
     /** Requests that were rejected because too many were queued for their entity. */
     public final LongAdder overloads = new LongAdder();
+    /** Asks that were dropped under overload, because they had expired or were about to when their turn came. */
+    public final LongAdder droppedAsks = new LongAdder();
+    /** Asks that were refused on arrival, because they would have expired before their turn. */
+    public final LongAdder refusedLateAsks = new LongAdder();
+    /** Queued requests that were returned to their senders in a hand-off, to be sent to the shard's next owner. */
+    public final LongAdder handedBackRequests = new LongAdder();
+    /** Times that this node has told another to pause its requests, because the memory budget had no room for them. */
+    public final LongAdder senderPauses = new LongAdder();
     /** Handlers, timers and pipes that threw an exception. */
     public final LongAdder failures = new LongAdder();
     /** Writes that failed or that the journal rejected. */

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.PendingAsk.Options;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
@@ -74,6 +75,7 @@ public final class AskRegistry implements Extension {
     private final ExecutionContextExecutor executor;
     private final EntityExecutor threads;
     private final ProtocolRegistry protocols;
+    private final MemoryBudget budget;
     private final ShardingStats counters;
 
     /**
@@ -82,7 +84,12 @@ public final class AskRegistry implements Extension {
      * @param executor runs retries and expires asks
      */
     public AskRegistry(
-            ActorSystem system, ExecutionContextExecutor executor, EntityExecutor threads, ProtocolRegistry protocols) {
+            ActorSystem system,
+            ExecutionContextExecutor executor,
+            EntityExecutor threads,
+            ProtocolRegistry protocols,
+            MemoryBudget budget) {
+        this.budget = budget;
         this.platform = Platform.of(system);
         this.originNanos = platform.nanoTime();
         this.executor = executor;
@@ -94,7 +101,8 @@ public final class AskRegistry implements Extension {
 
     private static AskRegistry start(ExtendedActorSystem system) {
         ExecutionContextExecutor executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
-        AskRegistry asks = new AskRegistry(system, executor, EntityThreads.of(system), ProtocolRegistry.of(system));
+        AskRegistry asks = new AskRegistry(
+                system, executor, EntityThreads.of(system), ProtocolRegistry.of(system), MemoryBudget.of(system));
         system.scheduler().scheduleWithFixedDelay(SWEEP_PERIOD, SWEEP_PERIOD, asks::sweep, executor);
         system.registerOnTermination(asks::expireAll);
         return asks;
@@ -219,6 +227,10 @@ public final class AskRegistry implements Extension {
 
     public Platform platform() {
         return platform;
+    }
+
+    public MemoryBudget budget() {
+        return budget;
     }
 
     public EntityExecutor threads() {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param request the user's record if it is immutable, and otherwise its {@link EncodedValue} form
  * @param key the key by which the entity deduplicates the request, or null
  * @param trace the request's {@link TraceContext}
+ * @param payloadBytes the estimated memory of the request itself
  */
 public record RequestDelivery(
         String entityType,
@@ -21,7 +22,37 @@ public record RequestDelivery(
         Object request,
         ReplyTo replyTo,
         @Nullable DeliveryKey key,
-        String trace) {
+        String trace,
+        int payloadBytes) {
+    /** A delivery, its queue node and a record without large components. */
+    private static final int TELL_BYTES = 128;
+
+    /** An ask also has a future, and usually a callback. */
+    private static final int ASK_BYTES = 320;
+
+    /** The wrappers of an encoded request, and the names that are decoded with it from another node's frame. */
+    private static final int ENCODED_BYTES = 192;
+
+    /** Creates a delivery for a request that is encoded or has no large components. */
+    public RequestDelivery(
+            String entityType,
+            String entityId,
+            Object request,
+            ReplyTo replyTo,
+            @Nullable DeliveryKey key,
+            String trace) {
+        this(
+                entityType,
+                entityId,
+                request,
+                replyTo,
+                key,
+                trace,
+                request instanceof EncodedValue encoded
+                        ? ENCODED_BYTES + entityId.length() + encoded.cbor().size()
+                        : 0);
+    }
+
     /** Creates a delivery without a trace context. */
     public RequestDelivery(
             String entityType, String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key) {
@@ -34,7 +65,12 @@ public record RequestDelivery(
     }
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
-        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace);
+        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace, payloadBytes);
+    }
+
+    /** Returns what the memory budget is charged while this request waits. */
+    public int estimatedBytes() {
+        return payloadBytes + trace.length() + (replyTo.isOneWay() ? TELL_BYTES : ASK_BYTES);
     }
 
     /**

@@ -25,6 +25,7 @@ import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
@@ -104,7 +105,8 @@ public final class SimulatedNode
         this.index = index;
         this.id = new NodeId("simulated", index + 2, uid);
         this.protocols = new ProtocolRegistry(config);
-        this.asks = new AskRegistry(system(), ExecutionContext.fromExecutor(executor), this, protocols);
+        this.asks = new AskRegistry(
+                system(), ExecutionContext.fromExecutor(executor), this, protocols, MemoryBudget.fromConfig(config));
         this.subscriptions = new Subscriptions(asks, () -> executor, uid);
         this.openPolls = new OpenPolls(cluster.scheduler());
         this.retiredTypes = config.hasPath("muster.retired-types")

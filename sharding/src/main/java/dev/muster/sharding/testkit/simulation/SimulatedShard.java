@@ -51,7 +51,8 @@ public final class SimulatedShard {
     SimulatedShard(SimulatedNode node, EntityTypeContext typeContext) {
         this.node = node;
         this.typeContext = typeContext;
-        this.entities = new LocalEntities(node.system(), typeContext, node, node::checkLease, node.name());
+        this.entities = new LocalEntities(
+                node.system(), typeContext, node, node.asks().budget(), node::checkLease, node.name());
         start();
     }
 

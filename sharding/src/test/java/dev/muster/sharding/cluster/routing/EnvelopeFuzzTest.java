@@ -78,6 +78,21 @@ class EnvelopeFuzzTest {
         }
 
         @Override
+        public void onHandedBack(StreamItem.HandedBack request) {
+            items++;
+        }
+
+        @Override
+        public void onHandBackMarker(StreamItem.HandBackMarker marker) {
+            items++;
+        }
+
+        @Override
+        public void onLeaving() {
+            items++;
+        }
+
+        @Override
         public void onChunk(MessageChunk chunk) {
             assertThat(chunk.totalBytes()).isPositive();
             items++;

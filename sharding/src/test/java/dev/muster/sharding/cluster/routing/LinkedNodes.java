@@ -14,6 +14,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.AskTarget;
 import dev.muster.sharding.foundation.request.DeliveryKey;
@@ -96,11 +97,12 @@ final class LinkedNodes implements AutoCloseable {
         }
 
         @Override
-        public void onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
+        public Admission onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
             Taker present = taker;
             if (present != null) {
                 present.request(from, shard, epoch, delivery);
             }
+            return Admission.ACCEPTED;
         }
 
         @Override

@@ -1,0 +1,149 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+
+/**
+ * Dispatches the messages of one batch. Replies are collected and completed together on another executor, because
+ * their callbacks may block.
+ */
+final class BatchDispatcher implements StreamItemCodec.Handler {
+    private static final Logger LOG = OneLineLogger.of(BatchDispatcher.class);
+
+    private final StreamTransport transport;
+    private final int stream;
+    private final BiConsumer<RequestDelivery, Admission> onExcessTell;
+    private final NodeId from;
+    private final ChunkAssembler assembler;
+    private final ReplyTo tellReplyTo;
+    private final List<StreamItem.Reply> replies = new ArrayList<>();
+
+    /**
+     * Creates the dispatcher for one batch.
+     *
+     * @param onExcessTell receives each tell that was queued although there was no room for it
+     */
+    BatchDispatcher(
+            StreamTransport transport,
+            int stream,
+            NodeId from,
+            ChunkAssembler assembler,
+            BiConsumer<RequestDelivery, Admission> onExcessTell) {
+        this.transport = transport;
+        this.stream = stream;
+        this.onExcessTell = onExcessTell;
+        this.from = from;
+        this.assembler = assembler;
+        this.tellReplyTo = new RemoteTell(transport, from, stream);
+    }
+
+    @Override
+    public void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis) {
+        TypeProtocol protocol = transport.protocols().find(delivery.entityType());
+        if (protocol == null) {
+            rejectUnknownType(delivery, correlationId);
+            return;
+        }
+        ReplyTo replyTo = correlationId == StreamItemCodec.NO_CORRELATION_ID
+                ? tellReplyTo
+                : newRemoteAsk(correlationId, timeoutMillis, protocol);
+        RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
+        dispatchSafely(() -> {
+            Admission admission = transport.handler().onRequest(from, shard, epoch, withReplyTo);
+            if (admission != Admission.ACCEPTED && replyTo.isOneWay()) {
+                onExcessTell.accept(withReplyTo, admission);
+            }
+        });
+    }
+
+    @Override
+    public void onReply(StreamItem.Reply reply) {
+        replies.add(reply);
+    }
+
+    @Override
+    public void onFlushMarker(StreamItem.FlushMarker flushMarker) {
+        dispatchSafely(() -> transport.handler().onFlushMarker(from, stream, flushMarker));
+    }
+
+    @Override
+    public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
+        transport
+                .replyExecutor()
+                .execute(() -> transport.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
+    }
+
+    @Override
+    public void onHandedBack(StreamItem.HandedBack request) {
+        dispatchSafely(() -> transport.handler().onHandedBack(from, request));
+    }
+
+    @Override
+    public void onHandBackMarker(StreamItem.HandBackMarker marker) {
+        dispatchSafely(() -> transport.handler().onHandBackMarker(from, stream, marker));
+    }
+
+    @Override
+    public void onLeaving() {
+        dispatchSafely(() -> transport.handler().onLeaving(from));
+    }
+
+    @Override
+    public void onChunk(MessageChunk chunk) {
+        Cbor message = assembler.addChunk(chunk);
+        if (message != null) {
+            StreamItemCodec.readReassembled(message, this);
+        }
+    }
+
+    @Override
+    public void onUnknownKind() {
+        transport.counters().unknownItems.increment();
+    }
+
+    private ReplyTo newRemoteAsk(long correlationId, long timeoutMillis, TypeProtocol protocol) {
+        return new RemoteAsk(replyStream(), correlationId, timeoutMillis, protocol, transport.protocols());
+    }
+
+    private OutboundStream replyStream() {
+        return transport.streamsTo(from).streamAt(stream);
+    }
+
+    private void rejectUnknownType(RequestDelivery delivery, long correlationId) {
+        transport.counters().unserializableMessages.increment();
+        if (correlationId != StreamItemCodec.NO_CORRELATION_ID) {
+            String text = transport.self().address() + " has no entity type " + delivery.entityType();
+            replyStream().sendReply(correlationId, EncodedReply.failure(ReplyStatus.UNSERIALIZABLE, text));
+        }
+    }
+
+    private void dispatchSafely(Runnable action) {
+        try {
+            action.run();
+        } catch (RuntimeException failure) {
+            transport.counters().failures.increment();
+            LOG.error("Failed to dispatch a message from [{}]", from, failure);
+        }
+    }
+
+    /** Completes the asks whose replies were in the batch. */
+    void dispatchReplies() {
+        if (!replies.isEmpty()) {
+            transport
+                    .replyExecutor()
+                    .execute(() -> replies.forEach(
+                            reply -> transport.handler().onReply(reply.correlationId(), reply.answer())));
+        }
+    }
+}

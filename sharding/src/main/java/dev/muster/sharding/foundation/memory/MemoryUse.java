@@ -1,0 +1,31 @@
+package dev.muster.sharding.foundation.memory;
+
+import java.util.Locale;
+
+/** What a part of the {@link MemoryBudget} is used for. */
+public enum MemoryUse {
+    /** Requests that wait for their entity, and the writes in progress. */
+    QUEUED,
+    /**
+     * Requests that wait for a full outbox, an erasure or a deferred reply. They are separate, so that they cannot
+     * crowd out the messages that they wait for.
+     */
+    BLOCKED,
+    /** Entities that are being activated. */
+    ACTIVATIONS,
+    /** Stored events that have been read and not yet applied or consumed. */
+    REPLAY,
+    /** Polls, their results, and the updates that are kept for subscribers. */
+    LIVE_UPDATES,
+    /** The bodies of HTTP requests, in their raw and parsed forms. */
+    BODIES,
+    /** Requests that wait for their shard to be located, or to be sent to another node. */
+    UNSENT_REQUESTS,
+    /** Replies and events that wait to be sent to another node or an HTTP client. */
+    UNSENT_REPLIES;
+
+    /** Returns the name in metrics and operator tools, such as {@code live-updates}. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

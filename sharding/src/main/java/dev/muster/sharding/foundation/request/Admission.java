@@ -1,0 +1,14 @@
+package dev.muster.sharding.foundation.request;
+
+/** Whether the owner of an entity has room and time for a request. */
+public enum Admission {
+    ACCEPTED,
+    /** The entity's queue holds its share of the memory budget. Other entities still have room. */
+    ENTITY_FULL,
+    /** The memory budget has no room for further queued requests, whichever entity they are for. */
+    QUEUES_FULL,
+    /** The entity is not in memory, and the memory budget has no room for another activation. */
+    ACTIVATIONS_FULL,
+    /** The request is an ask that would time out before its turn. */
+    TOO_LATE
+}
