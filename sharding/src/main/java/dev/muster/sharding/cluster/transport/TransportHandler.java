@@ -17,6 +17,14 @@ public interface TransportHandler {
      */
     Admission onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery);
 
+    /**
+     * Returns what {@link #onRequest} would return for a request like this one, without any side effect. The transport
+     * calls it for a tell that had no room, until its sender can resume.
+     */
+    default Admission admit(RequestDelivery delivery) {
+        return Admission.ACCEPTED;
+    }
+
     /** Handles a flush marker: the node sends nothing more to the shard on this stream in that ownership epoch. */
     void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker);
 
