@@ -574,6 +574,7 @@
               dev.muster.runtime.kit,
               dev.muster.runtime.log,
               dev.muster.runtime.node,
+              dev.muster.runtime.overload,
               dev.muster.runtime.shutdown,
               dev.muster.runtime.startup,
               dev.muster.runtime.store,

@@ -69,6 +69,7 @@ class ShardingLayersTest {
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            testkit.simulation
+            runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
             client:                 bridge.RequestJson foundation.json foundation.schema
             micrometer:             foundation.observation

@@ -9,6 +9,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.ConsumerAdmin;
 import dev.muster.runtime.coordination.OpenClaim;
 import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
@@ -52,7 +53,8 @@ final class MemberQueryHandler {
             long entities,
             long stuckWorkflows,
             int stalledConsumerShares,
-            int overdueMessages) {}
+            int overdueMessages,
+            OverloadCounts overload) {}
 
     record HotEntityRow(String type, String id, double perSecond, double uncertainty) {}
 
@@ -130,7 +132,8 @@ final class MemberQueryHandler {
                 ConsumerAdmin.of(node).localStalledShares().size(),
                 OverdueMessages.of(node.system())
                         .list(OverdueMessages.DEFAULT_MIN_AGE)
-                        .size());
+                        .size(),
+                OverloadCounts.read(node.system()));
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.health.Readiness;
+import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.sharding.ShardingCounters;
 import dev.muster.sharding.foundation.observation.AskLatencies;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ record ClusterSection(
         Self self,
         List<Readiness.Fault> faults,
         Totals totals,
+        OverloadCounts overload,
         SortedMap<String, AskLatency> latencies,
         List<AdminViews.MemberRow> members,
         List<String> decisions,
@@ -61,6 +63,7 @@ record ClusterSection(
                 new Self(node.self().node().address(), lease.isValid(), health.localHealth(), health.isIsolated()),
                 node.readiness().faults(),
                 computeTotals(members, counters, JournalMetrics.of(node.system())),
+                OverloadCounts.read(node.system()),
                 askLatenciesByType(node),
                 selectMembersToShow(members),
                 decisions.stream()
@@ -122,6 +125,7 @@ record ClusterSection(
                 self,
                 faults,
                 totals,
+                overload,
                 latencies,
                 members,
                 decisions,

@@ -14,6 +14,7 @@ import dev.muster.runtime.api.ApiMetrics;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.join.NodeCertificates;
+import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
@@ -66,6 +67,7 @@ public final class NodeMetrics {
                 "cause",
                 ShardMoveStats.of(node.system()).countsByCause());
         addEntityMetrics(node.sharding().counters());
+        addOverloadMetrics(OverloadCounts.read(node.system()));
         addBlockingMetrics(EntityThreads.of(node.system()));
         add(
                 "muster_entity_unanswered_messages",
@@ -214,6 +216,28 @@ public final class NodeMetrics {
                 "Requests rejected because their payload could not be decoded.",
                 counters.unserializableMessages());
         addDeliveryMetrics(counters.deliveries());
+    }
+
+    private void addOverloadMetrics(OverloadCounts counts) {
+        add("muster_memory_budget_bytes", "Memory that this node may hold on behalf of traffic.", counts.budgetBytes());
+        add("muster_memory_used_bytes", "Estimated memory that is charged to the budget.", "use", counts.usedBytes());
+        add("muster_memory_refusals_total", "Work refused for lack of room in the budget.", "use", counts.refusals());
+        add(
+                "muster_overload_dropped_asks_total",
+                "Queued asks dropped because they had expired or were about to.",
+                counts.droppedAsks());
+        add(
+                "muster_overload_late_asks_total",
+                "Asks refused on arrival because they would have expired before their turn.",
+                counts.refusedLateAsks());
+        add(
+                "muster_overload_sender_pauses_total",
+                "Times that this node paused the requests of another node.",
+                counts.senderPauses());
+        add(
+                "muster_delivery_handed_back_total",
+                "Queued requests returned to their senders in a hand-off.",
+                counts.handedBackRequests());
     }
 
     private void addBlockingMetrics(EntityThreads threads) {

@@ -31,6 +31,7 @@ import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodePages;
 import dev.muster.runtime.node.TimelineRecorder;
+import dev.muster.runtime.overload.RefusalWarnings;
 import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
@@ -246,6 +247,7 @@ public final class NodeStartup {
 
         TimelineRecorder recorder = new TimelineRecorder(sharding);
         recorder.start(system, membership, resources);
+        resources.add(RefusalWarnings.start(system));
         NodeShutdown shutdown = new NodeShutdown(system, resources);
         Coordination.Setup setup = application.coordination();
         Coordination coordination = setup == null ? null : setup.attach(system, sharding);

@@ -67,6 +67,19 @@ function formatDuration(millis) {
   return millis < 1000 ? `${TWO_DIGITS.format(millis)} ms` : `${formatNumber(millis / 1000)} s`;
 }
 
+function formatBytes(bytes) {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${formatNumber(bytes / 1024 ** power)} ${units[power]}`;
+}
+
+/** Creates a table row with a heading and one cell per figure. */
+function tableRow(heading, figures) {
+  const name = createElement("th", "", heading);
+  name.scope = "row";
+  return createElement("tr", "", name, ...figures.map((figure) => createElement("td", "", figure)));
+}
+
 /** Creates a horizontal bar with one segment per part, whose width is proportional to the part's `size`. */
 function stackedBar(parts) {
   const created = createElement("div", "bar", ...parts.map((part) => {

@@ -22,6 +22,7 @@ function showState(state) {
   showMembers(state.cluster);
   showShards(state.shards, state.cluster);
   showEntities(state.entities, state.cluster);
+  showBudget(state.cluster.overload);
   showHandOffs(state.entities, state.cluster);
   showPresence(state.presence, state.cluster);
   showHistory(state.cluster);
@@ -169,8 +170,6 @@ function showEntities(part, cluster) {
   setChildren(
     "rates",
     part.rates.map((rate) => {
-      const name = createElement("th", "", rate.type);
-      name.scope = "row";
       const asks = cluster.latencies[rate.type];
       const figures = [
         formatNumber(rate.entities),
@@ -178,7 +177,7 @@ function showEntities(part, cluster) {
         formatDuration(asks?.medianMillis),
         formatDuration(asks?.p99Millis),
       ];
-      return createElement("tr", "", name, ...figures.map((figure) => createElement("td", "", figure)));
+      return tableRow(rate.type, figures);
     }),
   );
   setChildren(
@@ -196,6 +195,30 @@ function showEntities(part, cluster) {
         createElement("span", "", `${formatNumber(entity.perSecond)}/s`),
       ),
     ),
+  );
+}
+
+/** `overload` is missing if the node has been rolled back to an earlier release while the page was open. */
+function showBudget(overload) {
+  const uses = Object.entries(overload?.usedBytes ?? {});
+  const used = uses.reduce((sum, [, bytes]) => sum + bytes, 0);
+  setText("budget-total", overload ? `${formatBytes(used)} of ${formatBytes(overload.budgetBytes)} on this node` : "");
+  setChildren(
+    "budget",
+    uses.map(([use, bytes]) => tableRow(use, [formatBytes(bytes), formatNumber(overload.refusals[use])])),
+  );
+  const counts = [
+    [overload?.droppedAsks, "ask", "dropped"],
+    [overload?.refusedLateAsks, "ask", "refused as late"],
+    [overload?.handedBackRequests, "request", "handed back"],
+    [overload?.senderPauses, "pause", "of other nodes"],
+  ];
+  setText(
+    "budget-note",
+    counts
+      .filter(([count]) => count)
+      .map(([count, noun, rest]) => `${formatCount(count, noun)} ${rest}`)
+      .join(" · "),
   );
 }
 

@@ -12,6 +12,9 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -90,6 +93,35 @@ class ConsoleTest {
             assertThat(whole.replace("http://www.w3.org/2000/svg", ""))
                     .doesNotContain("://", "@import", "url(", "innerHTML", "outerHTML", "insertAdjacentHTML");
         }
+    }
+
+    @Test
+    void the_console_the_status_and_the_metrics_show_the_memory_budget() throws Exception {
+        Node node = start();
+        MemoryBudget budget = MemoryBudget.of(node.system());
+        budget.charge(MemoryUse.REPLAY, 700);
+        budget.recordRefusal(MemoryUse.LIVE_UPDATES);
+        ShardingStats.of(node.system()).droppedAsks.add(3);
+
+        ObjectMapper json = new ObjectMapper();
+        JsonNode state = json.readTree(
+                get(node.webAddress().resolve("/console/state"), "").body());
+        JsonNode status = json.readTree(
+                get(node.webAddress().resolve("/muster/status"), "").body());
+        String metrics = get(node.webAddress().resolve("/metrics"), "").body();
+
+        assertThat(List.of(state.at("/cluster/overload"), status.at("/rows/0/overload")))
+                .allSatisfy(overload -> {
+                    assertThat(overload.at("/budgetBytes").asLong()).isEqualTo(budget.limitBytes());
+                    assertThat(overload.at("/usedBytes/replay").asLong()).isEqualTo(700);
+                    assertThat(overload.at("/refusals/live-updates").asLong()).isEqualTo(1);
+                    assertThat(overload.at("/droppedAsks").asLong()).isEqualTo(3);
+                });
+        assertThat(metrics)
+                .contains(
+                        "muster_memory_used_bytes{use=\"replay\"} 700",
+                        "muster_memory_refusals_total{use=\"live-updates\"} 1",
+                        "muster_overload_dropped_asks_total 3");
     }
 
     @Test

@@ -23,7 +23,7 @@ final class ClusterCommands {
     @Command(
             name = "status",
             description = "Shows whether every member is up and ready, and exits with 1 if not. Also reports stuck "
-                    + "workflows, stalled consumers and overdue messages.")
+                    + "workflows, stalled consumers, overdue messages and the use of the memory budget.")
     static final class StatusCommand extends Subcommand {
         private static final List<Column> COLUMNS = List.of(
                 MEMBER,
@@ -36,6 +36,7 @@ final class ClusterCommands {
                         row -> CtlDurations.format(
                                 Duration.ofSeconds(row.path("upSeconds").asLong()))),
                 Column.of("MUSTER", "version"),
+                OverloadTable.BUDGET,
                 new Column("FAILING", StatusCommand::formatFailingChecks));
 
         private static final List<Problem> PROBLEMS = List.of(
@@ -79,6 +80,7 @@ final class ClusterCommands {
             CtlExitCode exitCode = ctl.printResult(status, () -> {
                 ctl.terminal().printLine(formatHeadline(status, !problems.isEmpty()));
                 ctl.terminal().printTable(rows, COLUMNS);
+                OverloadTable.print(ctl.terminal(), rows);
                 if (!problems.isEmpty()) {
                     ctl.terminal().printLine("");
                     problems.forEach(ctl.terminal()::printLine);

@@ -230,6 +230,30 @@ class CtlTest {
     }
 
     @Test
+    void status_shows_the_budget_and_the_refusals_of_the_members_that_report_them() {
+        body = """
+                {"cluster":"shop","healthy":true,"rows":[
+                  {"member":"earlier:1","ready":true,"stuckWorkflows":0},
+                  {"member":"idle:1","ready":true,"stuckWorkflows":0,"overload":{"budgetBytes":1073741824,
+                    "usedBytes":{"queued":0},"refusals":{"queued":0},"droppedAsks":0}},
+                  {"member":"busy:1","ready":true,"stuckWorkflows":0,"overload":{"budgetBytes":67108864,
+                    "usedBytes":{"queued":12582912,"replay":0,"later-use":1536},"refusals":{"queued":31,"replay":0},
+                    "droppedAsks":4,"refusedLateAsks":5,"handedBackRequests":0,"senderPauses":7}}]}""";
+
+        CtlRun run = CtlRun.at(url, "status", "--strict");
+
+        assertThat(run.out().lines().map(line -> line.replaceAll(" +", " ")))
+                .endsWith(
+                        "earlier:1 - yes - - 0s - - -",
+                        "idle:1 - yes - - 0s - 0B/1.0GiB -",
+                        "busy:1 - yes - - 0s - 12MiB/64MiB -",
+                        "",
+                        "MEMBER DROPPED-ASKS LATE-ASKS HANDED-BACK PAUSES REFUSED BUDGET-USED",
+                        "busy:1 4 5 - 7 queued=31 queued=12MiB,later-use=1.5KiB");
+        assertThat(run.code()).isZero();
+    }
+
+    @Test
     void status_names_a_member_that_reports_no_counts() {
         body = "{\"cluster\":\"shop\",\"healthy\":true,\"rows\":[{\"member\":\"a:1\",\"ready\":true}]}";
 

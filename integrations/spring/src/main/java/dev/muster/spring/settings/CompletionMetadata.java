@@ -116,7 +116,7 @@ final class CompletionMetadata {
             case BOOLEAN_FLAG -> value.atKey("value").getBoolean("value");
             case DURATION, SIZE ->
                 PropertyType.sourceText(value).replace(" ", "").replace("iB", "B");
-            case LIST, INTEGER, DECIMAL, TEXT -> value.unwrapped();
+            case LIST, INTEGER, DECIMAL, SIZE_OR_AUTO, TEXT -> value.unwrapped();
         };
     }
 

@@ -16,6 +16,8 @@ enum PropertyType {
     DECIMAL("java.lang.Double"),
     DURATION("java.time.Duration"),
     SIZE("org.springframework.util.unit.DataSize"),
+    /** Text whose default is {@code auto}. A value that looks like a size is read as one. */
+    SIZE_OR_AUTO("java.lang.String"),
     TEXT("java.lang.String");
 
     private static final Set<String> BOOLEAN_LITERALS = Set.of("true", "false", "on", "off");
@@ -53,6 +55,8 @@ enum PropertyType {
             return BOOLEAN_FLAG;
         } else if (defaultValue.matches("[0-9]+ ?(ms|s|m|h|d|(milli)?seconds?|minutes?|hours?)")) {
             return DURATION;
+        } else if (defaultValue.equals("auto")) {
+            return SIZE_OR_AUTO;
         }
         return defaultValue.matches("[0-9]+ ?[KMG]iB") ? SIZE : TEXT;
     }
@@ -75,7 +79,7 @@ enum PropertyType {
         String upper = text.strip().toUpperCase(Locale.ROOT);
         if (this == DURATION && upper.startsWith("P")) {
             return convertIsoDuration(text);
-        } else if (this == SIZE && upper.matches("[0-9]{1,9} ?[KMG]B")) {
+        } else if ((this == SIZE || this == SIZE_OR_AUTO) && upper.matches("[0-9]{1,9} ?[KMG]B")) {
             return String.valueOf(DataSize.parse(upper.replace(" ", "")).toBytes());
         }
         return text;

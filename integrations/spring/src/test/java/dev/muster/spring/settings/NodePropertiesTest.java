@@ -32,6 +32,8 @@ class NodePropertiesTest {
                 "muster.join-timeout: Paris                 | {muster.join-timeout=Paris}",
                 "muster.largest-message: 64KB               | {muster.largest-message=65536}",
                 "muster.largest-message: 1 MiB              | {muster.largest-message=1 MiB}",
+                "muster.memory-budget: 64MB                 | {muster.memory-budget=67108864}",
+                "muster.memory-budget: auto                 | {muster.memory-budget=auto}",
                 "muster.zone: PT2M                          | {muster.zone=PT2M}",
                 "muster.persistence.sqlite.synchronous: OFF | {muster.persistence.sqlite.synchronous=off}",
                 "muster.insecure: yes                       | {muster.insecure=true}",

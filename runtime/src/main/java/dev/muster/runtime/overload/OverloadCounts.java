@@ -1,0 +1,49 @@
+package dev.muster.runtime.overload;
+
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/**
+ * A snapshot of one node's memory budget and overload counters, for its metrics, its status and the console. The
+ * counters start with the node. The component names are part of the wire format of admin queries.
+ *
+ * @param usedBytes by the label of the use
+ * @param refusals by the label of the use
+ */
+public record OverloadCounts(
+        long budgetBytes,
+        Map<String, Long> usedBytes,
+        Map<String, Long> refusals,
+        long droppedAsks,
+        long refusedLateAsks,
+        long handedBackRequests,
+        long senderPauses) {
+
+    /** Reads the counts in constant time. */
+    public static OverloadCounts read(ClassicActorSystemProvider system) {
+        MemoryBudget budget = MemoryBudget.of(system);
+        ShardingStats stats = ShardingStats.of(system);
+        return new OverloadCounts(
+                budget.limitBytes(),
+                countByUse(budget::usedBytes),
+                countByUse(budget::refusals),
+                stats.droppedAsks.sum(),
+                stats.refusedLateAsks.sum(),
+                stats.handedBackRequests.sum(),
+                stats.senderPauses.sum());
+    }
+
+    private static Map<String, Long> countByUse(ToLongFunction<MemoryUse> count) {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        for (MemoryUse use : MemoryUse.values()) {
+            counts.put(use.label(), count.applyAsLong(use));
+        }
+        return Collections.unmodifiableMap(counts);
+    }
+}
