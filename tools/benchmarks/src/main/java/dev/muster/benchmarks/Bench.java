@@ -22,6 +22,7 @@ import dev.muster.benchmarks.membership.LeaseCostBenchmark;
 import dev.muster.benchmarks.memory.MemoryBenchmark;
 import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
+import dev.muster.benchmarks.overload.OverloadBenchmark;
 import dev.muster.benchmarks.pages.WebEndpointBenchmark;
 import dev.muster.benchmarks.postgresql.PostgresqlStoreBenchmark;
 import dev.muster.benchmarks.process.HostMachine;
@@ -67,6 +68,8 @@ public final class Bench {
                     "lifecycle",
                     "cost of creating, writing, passivating and recovering stored entities",
                     LifecycleBenchmark::run),
+            new Case(
+                    "overload", "useful replies at up to ten times the capacity, and recovery", OverloadBenchmark::run),
             new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),
             new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
             new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),

@@ -43,6 +43,8 @@ public final class BenchOptions {
             "warm-ups",
             "cores",
             "rate",
+            "loads",
+            "timeout",
             "shards",
             "stores",
             "before",

@@ -21,6 +21,9 @@ public final class ReportWriter {
     /** Everything below this line of the page is regenerated. */
     static final String GENERATED_MARKER = "<!-- What follows is written by ./muster bench report. -->";
 
+    /** The cases whose chart shows one metric as a curve, with the name of that metric. */
+    private static final Map<String, String> CURVES = Map.of("overload", "useful replies/s");
+
     private ReportWriter() {}
 
     /**
@@ -50,11 +53,18 @@ public final class ReportWriter {
         SortedMap<String, String> cases = existingSections(text.substring(end));
         for (ReportSection section : buildSections(runs)) {
             String chart = section.caseName() + ".svg";
-            Files.writeString(charts.resolve(chart), SvgBarChart.render(section.figures(), section.subjects()));
+            Files.writeString(charts.resolve(chart), renderChart(section));
             cases.put(section.caseName(), section.toMarkdown(machine, "benchmarks/" + chart));
         }
         cases.values().forEach(section -> figures.append('\n').append(section));
         Files.writeString(page, figures);
+    }
+
+    private static String renderChart(ReportSection section) {
+        String curve = CURVES.get(section.caseName());
+        return curve == null
+                ? SvgBarChart.render(section.figures(), section.subjects())
+                : SvgLineChart.render(section.figures(), section.subjects(), curve);
     }
 
     /** Returns the sections already on the page, keyed by case name. */

@@ -32,6 +32,22 @@ class ReportWriterTest {
     }
 
     @Test
+    void charts_the_useful_replies_of_all_loads_on_one_scale() throws IOException {
+        run(
+                "overload",
+                1,
+                new Figure("1 entity", "capacity, replies/s", Map.of("muster", List.of(1000.0))),
+                new Figure("1 entity, 0.5 x capacity", "useful replies/s", Map.of("muster", List.of(50.0))),
+                new Figure("1 entity, 1 x capacity", "useful replies/s", Map.of("muster", List.of(100.0))),
+                new Figure("1 entity, 10 x capacity", "useful replies/s", Map.of("muster", List.of(0.0))));
+
+        ReportWriter.write(results, page);
+
+        assertThat(Files.readString(folder.resolve("benchmarks/overload.svg")))
+                .contains(">1 entity: useful replies/s<", ">10 x capacity<", "points=\"60,160 240,70 420,250\"");
+    }
+
+    @Test
     void replaces_the_old_results_and_keeps_the_introduction() throws IOException {
         run("local --quick", 1, figure("tell", 100, 50));
         run("local --modes tell", 2, figure("tell", 600, 200));
@@ -148,8 +164,8 @@ class ReportWriterTest {
                 .hasMessageContaining("run ./muster bench all first");
     }
 
-    private void run(String command, int second, Figure figure) throws IOException {
-        new BenchRun(command, "2026-12-18T16:00:0" + second + "Z", "2 processors", List.of("quiet"), List.of(figure))
+    private void run(String command, int second, Figure... figures) throws IOException {
+        new BenchRun(command, "2026-12-18T16:00:0" + second + "Z", "2 processors", List.of("quiet"), List.of(figures))
                 .write(results.resolve(second + ".json"));
     }
 
