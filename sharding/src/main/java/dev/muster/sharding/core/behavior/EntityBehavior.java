@@ -91,6 +91,9 @@ public final class EntityBehavior {
         if (drainable != null) {
             drainable.onStopped();
         }
+        if (state instanceof UpdateLog log) {
+            log.release();
+        }
     }
 
     public HandlerRegistry handlers() {

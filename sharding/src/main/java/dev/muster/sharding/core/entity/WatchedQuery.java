@@ -2,38 +2,87 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/** One query that nodes are watching on one entity instance, with its latest reply. Not thread safe. */
+/**
+ * One query that nodes are watching on one entity instance, with its parked polls and its latest reply. The reply is
+ * only a cache: its hash is enough to park the polls that have it, and for any other the handler can run again. Not
+ * thread safe.
+ */
 final class WatchedQuery {
+    private static final int OVERHEAD_BYTES = 320;
+
+    final EncodedValue payload;
+
+    /** The parked polls, by the id of their feed. */
+    final Map<Long, Watchers.Poll> polls = new LinkedHashMap<>();
+
+    /** Whether a poll has arrived since the last tick. */
+    boolean wasPolled;
+
+    /** How long the last evaluation took. */
+    long costNanos;
+
     private final Object request;
-    private EncodedReply reply = EncodedReply.success(Cbor.EMPTY);
+
+    /** The answer for a poll that does not have the latest reply; null if it is not kept. */
+    private @Nullable EncodedReply answer;
+
+    private boolean isSuccess;
     private long hash;
 
     /** The entity's change count when the handler last ran. */
     private long evaluatedAt = -1;
 
-    WatchedQuery(Object request) {
+    WatchedQuery(EncodedValue payload, Object request) {
+        this.payload = payload;
         this.request = request;
     }
 
-    boolean isStale(long changeCount) {
-        return evaluatedAt != changeCount;
+    /** Estimates the size of the query in its encoded and decoded forms, without its polls and its reply. */
+    long bytes() {
+        return OVERHEAD_BYTES + 2L * payload.cbor().size();
     }
 
-    /** Runs the query's handler, unless the entity has handled nothing since the last time. */
-    void refresh(EntityMailbox mailbox, Function<Object, BehaviorOutput> evaluate, long changeCount) {
-        if (!isStale(changeCount)) {
-            return;
+    long replyBytes() {
+        return answer == null ? 0 : answer.value().size() + answer.text().length();
+    }
+
+    void dropReply() {
+        answer = null;
+    }
+
+    /** Returns whether the handler has to run before a poll can be answered or left waiting. */
+    boolean needsEvaluation(WatchKey poll, long changeCount) {
+        return evaluatedAt != changeCount || (answer == null && !isKnownTo(poll));
+    }
+
+    /** Returns whether the handler has to run for any parked poll. */
+    boolean isDue(long changeCount) {
+        for (Watchers.Poll poll : polls.values()) {
+            if (needsEvaluation(poll.key(), changeCount)) {
+                return true;
+            }
         }
+        return false;
+    }
+
+    /** Runs the query's handler. */
+    void evaluate(EntityMailbox mailbox, Function<Object, BehaviorOutput> handler, long changeCount) {
         evaluatedAt = changeCount;
-        BehaviorOutput output = evaluate.apply(request);
+        BehaviorOutput output = handler.apply(request);
+        EncodedReply reply;
         try {
             reply = encode(output, mailbox);
         } catch (Throwable thrown) { // Encoding runs the reply's accessors, which are user code.
@@ -41,6 +90,8 @@ final class WatchedQuery {
         }
         UUID digest = UUID.nameUUIDFromBytes(reply.value().bytes());
         hash = (digest.getMostSignificantBits() ^ digest.getLeastSignificantBits()) & Long.MAX_VALUE;
+        isSuccess = reply.status() == ReplyStatus.SUCCESS;
+        answer = isSuccess ? PollResult.ofQuery(hash, reply.value()).toReply() : reply;
     }
 
     private EncodedReply encode(BehaviorOutput output, EntityMailbox mailbox) {
@@ -62,13 +113,11 @@ final class WatchedQuery {
 
     /** Returns whether the polling node has the latest reply, so that its poll may wait. */
     boolean isKnownTo(WatchKey poll) {
-        return reply.status() == ReplyStatus.SUCCESS && poll.position() == hash;
+        return isSuccess && poll.position() == hash;
     }
 
+    /** Returns the answer to a poll that {@linkplain #needsEvaluation needs no evaluation}. */
     EncodedReply answer(WatchKey poll) {
-        return reply.status() == ReplyStatus.SUCCESS
-                ? PollResult.ofQuery(hash, isKnownTo(poll) ? null : reply.value())
-                        .toReply()
-                : reply;
+        return isKnownTo(poll) ? PollResult.ofQuery(hash, null).toReply() : Objects.requireNonNull(answer);
     }
 }

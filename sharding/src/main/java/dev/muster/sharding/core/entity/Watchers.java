@@ -10,24 +10,26 @@ import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.LiveMemory;
 import dev.muster.sharding.foundation.watch.PollResult;
 import dev.muster.sharding.foundation.watch.ResultPage;
 import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +38,12 @@ import org.jspecify.annotations.Nullable;
  * here outlives the instance, and the rate of replies is limited by how soon a node polls again.
  *
  * <p>Events and messages are sent as soon as they are committed. Queries run user code, so they are evaluated again by
- * a {@link Refresh} that queues behind the entity's other messages, once for any number of changes.
+ * a {@link Refresh} that queues behind the entity's other messages, once for any number of changes. A refresh is
+ * one short slice: it takes the queries that have waited longest, as far as the {@link QueryAllowance} permits, and
+ * queues another refresh for the rest. A query keeps its turn while its polls expire and are repeated.
+ *
+ * <p>Parked polls and their queries are charged to the memory budget. A poll without room is still answered if that is
+ * possible at once, and is refused if it would have to wait. Its node then polls again after a backoff.
  *
  * <p>Not thread safe: the instance owns it, and drops it when the polls have stopped.
  */
@@ -49,22 +56,25 @@ final class Watchers {
     private static final int MAX_QUERIES = 1000;
     private static final int MAX_PARKED_POLLS = 10_000;
 
-    /** While refreshes take longer than this, they are spaced out, so that queries get a tenth of the entity's time. */
-    private static final long SLOW_REFRESH_NANOS = Duration.ofMillis(1).toNanos();
-
-    private static final int REST_FACTOR = 9;
+    private static final long POLL_OVERHEAD_BYTES = 320;
 
     private final EntityBehavior behavior;
     private final EntityStorage storage;
     private final Function<Object, BehaviorOutput> evaluateQuery;
     private final EntityMailbox mailbox;
     private final EntityTypeContext typeContext;
-    private final Map<EncodedValue, WatchedQuery> queries = new HashMap<>();
-    private final Map<Poller, Poll> queryPolls = new LinkedHashMap<>();
-    private final Map<Poller, Poll> logPolls = new LinkedHashMap<>();
+    private final MemoryBudget budget;
+    private final LiveMemory pollMemory;
+    private final LiveMemory replyMemory;
+    private final QueryAllowance allowance;
 
-    /** The payloads that were polled since the last tick. */
-    private final Set<EncodedValue> recentlyPolled = new HashSet<>();
+    /** In the order of their turns: the query that was evaluated last is at the end. */
+    private final Map<EncodedValue, WatchedQuery> queries = new LinkedHashMap<>();
+
+    /** The parked polls for events or messages, by the id of their feed. */
+    private final Map<Long, Poll> logPolls = new LinkedHashMap<>();
+
+    private final AtomicInteger journalReads = new AtomicInteger();
 
     /** Null while nobody follows the entity's events or messages. */
     private @Nullable UpdateLog log;
@@ -73,8 +83,16 @@ final class Watchers {
     private long ticks;
     private long changeCount;
     private boolean isRefreshPending;
-    private long restUntilNanos;
-    private long lastRefreshNanos;
+    private long refreshDueNanos;
+    private int queryPollCount;
+
+    /** Whether queries wait for time, so that a new poll must not overtake them. */
+    private boolean isBehind;
+
+    /** Whether any poll has arrived since the last tick. */
+    private boolean wasPolled;
+
+    private boolean wasLogPolled;
 
     /** A message from the watchers to themselves, through the entity's mailbox. */
     sealed interface Command {
@@ -85,9 +103,17 @@ final class Watchers {
 
     private record Tick(Watchers target) implements Command {}
 
-    private record Poller(long feedId, EncodedValue payload) {}
+    /**
+     * A poll that has reached the entity.
+     *
+     * @param mayWait whether it may stay parked while there is nothing new
+     */
+    record Poll(RequestDelivery delivery, WatchKey key, boolean mayWait, long arrivalTick) {
+        long bytes() {
+            return POLL_OVERHEAD_BYTES
+                    + ((EncodedValue) delivery.request()).cbor().size();
+        }
 
-    private record Poll(RequestDelivery delivery, WatchKey key, EncodedValue payload, long arrivalTick) {
         void reply(EncodedReply answer) {
             delivery.replyTo().replyEncoded(answer);
         }
@@ -103,7 +129,10 @@ final class Watchers {
         this.storage = storage;
         this.evaluateQuery = evaluateQuery;
         this.typeContext = mailbox.entities().typeContext();
-        this.restUntilNanos = mailbox.platform().nanoTime();
+        this.budget = mailbox.entities().budget();
+        this.pollMemory = new LiveMemory(budget);
+        this.replyMemory = new LiveMemory(budget);
+        this.allowance = new QueryAllowance(mailbox.platform().nanoTime());
         mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
     }
 
@@ -113,43 +142,163 @@ final class Watchers {
      * @param request the decoded query, or {@link WatchKey#NO_QUERY}
      */
     void onPoll(RequestDelivery delivery, WatchKey key, Object request) {
-        Poll poll = new Poll(delivery, key, (EncodedValue) delivery.request(), ticks);
-        Poller poller = new Poller(key.feedId(), poll.payload());
-        boolean isQuery = !poll.payload().equals(WatchKey.NO_QUERY);
-        Map<Poller, Poll> parked = isQuery ? queryPolls : logPolls;
-        Poll replaced = parked.remove(poller);
-        if (replaced != null) {
-            replaced.reply(PollResult.unchanged(replaced.key()).toReply());
-        }
-        if (parked.size() >= MAX_PARKED_POLLS
-                || (isQuery && queries.size() >= MAX_QUERIES && !queries.containsKey(poll.payload()))) {
-            delivery.replyTo()
-                    .fail(
-                            ReplyStatus.OVERLOADED,
-                            delivery.label() + " is watched with more than " + MAX_QUERIES + " different queries or "
-                                    + MAX_PARKED_POLLS + " polls");
-            return;
-        }
-        recentlyPolled.add(poll.payload());
         long remainingMillis = delivery.replyTo().remainingMillis();
         boolean mayWait = !key.isImmediate() && (remainingMillis < 0 || remainingMillis > MAX_PARKED_MILLIS);
-        if (isQuery ? !tryAnswerQuery(poll, request, mayWait) : !tryAnswerFromLog(poll, mayWait)) {
-            parked.put(poller, poll);
+        Poll poll = new Poll(delivery, key, mayWait, ticks);
+        EncodedValue payload = (EncodedValue) delivery.request();
+        wasPolled = true;
+        if (payload.equals(WatchKey.NO_QUERY)) {
+            onLogPoll(poll);
+        } else {
+            onQueryPoll(poll, payload, request);
         }
     }
 
-    private boolean tryAnswerQuery(Poll poll, Object request, boolean mayWait) {
-        WatchedQuery query = queries.computeIfAbsent(poll.payload(), payload -> new WatchedQuery(request));
-        if (mayWait && query.isStale(changeCount)) {
-            requestRefresh();
-            return false;
+    private void onLogPoll(Poll poll) {
+        wasLogPolled = true;
+        dismissPredecessor(logPolls, poll);
+        if (tryAnswerFromLog(poll)) {
+            return;
         }
-        query.refresh(mailbox, evaluateQuery, changeCount);
-        if (mayWait && query.isKnownTo(poll.key())) {
-            return false;
+        if (logPolls.size() >= MAX_PARKED_POLLS) {
+            refuseAtLimit(poll);
+        } else if (pollMemory.hasRoom(poll.bytes())) {
+            pollMemory.add(poll.bytes());
+            logPolls.put(poll.key().feedId(), poll);
+        } else {
+            refuseWithoutRoom(poll);
         }
-        answerQuery(poll, query);
-        return true;
+    }
+
+    private void onQueryPoll(Poll poll, EncodedValue payload, Object request) {
+        WatchedQuery known = queries.get(payload);
+        if (known != null && dismissPredecessor(known.polls, poll)) {
+            queryPollCount--;
+        }
+        if (queryPollCount >= MAX_PARKED_POLLS || (known == null && queries.size() >= MAX_QUERIES)) {
+            refuseAtLimit(poll);
+            return;
+        }
+        WatchedQuery query = known == null ? new WatchedQuery(payload, request) : known;
+        query.wasPolled = true;
+        boolean hasRoom = pollMemory.hasRoom(poll.bytes() + (known == null ? query.bytes() : 0));
+        if (known == null && hasRoom) {
+            queries.put(payload, query);
+            pollMemory.add(query.bytes());
+        }
+        boolean isDue = query.needsEvaluation(poll.key(), changeCount);
+        if (isDue && !poll.mayWait() && mayEvaluateOutOfTurn()) {
+            evaluate(query, () -> answerQuery(poll, query));
+        } else if (!isDue && !(poll.mayWait() && query.isKnownTo(poll.key()))) {
+            answerQuery(poll, query);
+        } else if (hasRoom) {
+            pollMemory.add(poll.bytes());
+            query.polls.put(poll.key().feedId(), poll);
+            queryPollCount++;
+            if (isDue) {
+                requestRefresh();
+            }
+        } else {
+            refuseWithoutRoom(poll);
+        }
+    }
+
+    private boolean mayEvaluateOutOfTurn() {
+        return !isBehind && allowance.restNanos(mailbox.platform().nanoTime()) == 0;
+    }
+
+    /** Answers the parked poll that a new one replaces. Returns false if there is none. */
+    private boolean dismissPredecessor(Map<Long, Poll> parked, Poll poll) {
+        Poll replaced = parked.remove(poll.key().feedId());
+        if (replaced != null) {
+            pollMemory.add(-replaced.bytes());
+            dismiss(replaced);
+        }
+        return replaced != null;
+    }
+
+    /** Ends a parked poll without news. An immediate one is retried, because any reply would count as current. */
+    private void dismiss(Poll poll) {
+        if (poll.key().isImmediate()) {
+            requestRetry(poll, "has not had time for this watched query yet");
+        } else {
+            poll.reply(PollResult.unchanged(poll.key()).toReply());
+        }
+    }
+
+    private void requestRetry(Poll poll, String reason) {
+        poll.delivery().replyTo().requestRetry(poll.delivery(), mailbox.label() + " " + reason);
+    }
+
+    private void refuseAtLimit(Poll poll) {
+        refuse(
+                poll,
+                "is watched with more than " + MAX_QUERIES + " different queries or " + MAX_PARKED_POLLS + " polls");
+    }
+
+    private void refuseWithoutRoom(Poll poll) {
+        budget.recordRefusal(MemoryUse.LIVE_UPDATES);
+        refuse(poll, "has no room for another poll in its node's memory budget (muster.memory-budget)");
+    }
+
+    private void refuse(Poll poll, String reason) {
+        poll.delivery().replyTo().fail(ReplyStatus.OVERLOADED, mailbox.label() + " " + reason);
+    }
+
+    /**
+     * Runs a query, answers its polls, and moves it to the end of the queue.
+     *
+     * @param answerUnparked runs while the reply is certain to be available
+     */
+    private void evaluate(WatchedQuery query, Runnable answerUnparked) {
+        long startNanos = mailbox.platform().nanoTime();
+        dropReply(query);
+        query.evaluate(mailbox, evaluateQuery, changeCount);
+        replyMemory.add(query.replyBytes());
+        queryPollCount -= unparkIf(query.polls, poll -> {
+            boolean isAnswered = !poll.mayWait() || !query.isKnownTo(poll.key());
+            if (isAnswered) {
+                answerQuery(poll, query);
+            }
+            return isAnswered;
+        });
+        answerUnparked.run();
+        boolean isKept = queries.remove(query.payload) != null;
+        if (isKept) {
+            queries.put(query.payload, query);
+        }
+        if (!isKept || replyMemory.heldBytes() > replyMemory.cacheLimit()) {
+            dropReply(query);
+        }
+        long endNanos = mailbox.platform().nanoTime();
+        allowance.spend(startNanos, endNanos, query.costNanos);
+        query.costNanos = endNanos - startNanos;
+    }
+
+    private void dropReply(WatchedQuery query) {
+        replyMemory.add(-query.replyBytes());
+        query.dropReply();
+    }
+
+    /** Removes the polls that {@code tryAnswer} has answered, and returns their number. */
+    private int unparkIf(Map<Long, Poll> parked, Predicate<Poll> tryAnswer) {
+        int count = 0;
+        for (Iterator<Poll> polls = parked.values().iterator(); polls.hasNext(); ) {
+            Poll poll = polls.next();
+            if (tryAnswer.test(poll)) {
+                polls.remove();
+                pollMemory.add(-poll.bytes());
+                count++;
+            }
+        }
+        return count;
+    }
+
+    private void unparkAllIf(Predicate<Poll> tryAnswer) {
+        for (WatchedQuery query : queries.values()) {
+            queryPollCount -= unparkIf(query.polls, tryAnswer);
+        }
+        unparkIf(logPolls, tryAnswer);
     }
 
     /** The lease may have expired while the handler ran, and another owner may have moved on since. */
@@ -157,17 +306,17 @@ final class Watchers {
         if (mailbox.entities().hasLease()) {
             poll.reply(query.answer(poll.key()));
         } else {
-            poll.delivery().replyTo().requestRetry(poll.delivery(), mailbox.label() + " has no lease");
+            requestRetry(poll, "has no lease");
         }
     }
 
-    private boolean tryAnswerFromLog(Poll poll, boolean mayWait) {
+    private boolean tryAnswerFromLog(Poll poll) {
         UpdateLog current = getOrCreateLog();
         if (current == null) {
             poll.reply(EncodedReply.failure(ReplyStatus.REJECTED, mailbox.label() + " is not event sourced"));
             return true;
         }
-        if (mayWait && current.isAtHead(poll.key())) {
+        if (poll.mayWait() && current.isAtHead(poll.key())) {
             return false;
         }
         PollResult result = current.read(poll.key());
@@ -180,23 +329,51 @@ final class Watchers {
     }
 
     private @Nullable UpdateLog getOrCreateLog() {
+        if (log != null) {
+            return log;
+        }
         UpdateLog topic = behavior.topicLog();
-        if (log == null && topic != null) {
+        if (topic != null) {
             topic.initEpoch(mailbox.platform().random().nextLong());
             log = topic;
-        } else if (log == null && typeContext.protocol().isEventSourced()) {
+        } else if (typeContext.protocol().isEventSourced()) {
             log = UpdateLog.forEvents(storage.lastSequenceNr());
+        } else {
+            return null;
         }
+        log.chargeTo(budget);
+        log.setFollowed(true);
         return log;
     }
 
-    /** Replies from another thread, so that the entity does not wait for the store. */
+    /** A topic keeps its log, which stays charged until the instance stops. */
+    private void dropLog() {
+        if (log != null) {
+            log.setFollowed(false);
+            if (behavior.topicLog() == null) {
+                log.release();
+            } else {
+                log.trim(mailbox.platform().currentTimeMillis());
+            }
+            log = null;
+        }
+    }
+
+    /** Replies from another thread, so that the entity does not wait for the store. One read always has room. */
     private void answerFromJournal(Poll poll, long head) {
+        long readingBytes = (long) journalReads.get() * PollResult.MAX_BYTES;
+        if (readingBytes > 0 && !LiveMemory.hasRoom(budget, PollResult.MAX_BYTES, readingBytes)) {
+            refuseWithoutRoom(poll);
+            return;
+        }
         String persistenceId = TypeStorage.persistenceIdOf(typeContext.typeName(), mailbox.entityId());
-        CompletionStage<?> unused = typeContext
+        CompletionStage<ResultPage> read = typeContext
                 .environment()
                 .eventHistory()
-                .fill(persistenceId, new ResultPage(poll.key().position(), head))
+                .fill(persistenceId, new ResultPage(poll.key().position(), head));
+        journalReads.incrementAndGet();
+        budget.charge(MemoryUse.LIVE_UPDATES, PollResult.MAX_BYTES);
+        CompletionStage<?> unused = read.whenComplete((page, failure) -> endJournalRead())
                 .whenComplete((page, failure) -> poll.reply(
                         failure == null
                                 ? page.toResult(0, findGap(page)).toReply()
@@ -204,6 +381,11 @@ final class Watchers {
                                         ReplyStatus.OVERLOADED,
                                         "failed to read the events of " + mailbox.label() + ": "
                                                 + RequestRejector.describeFailure(PipeCalls.unwrapCause(failure)))));
+    }
+
+    private void endJournalRead() {
+        journalReads.decrementAndGet();
+        budget.release(MemoryUse.LIVE_UPDATES, PollResult.MAX_BYTES);
     }
 
     private static @Nullable GapReason findGap(ResultPage page) {
@@ -231,13 +413,12 @@ final class Watchers {
      * Is called after the entity has handled an input or committed a write, either of which may have changed a reply.
      */
     void onChanged() {
-        for (Iterator<Poll> polls = logPolls.values().iterator(); polls.hasNext(); ) {
-            if (tryAnswerFromLog(polls.next(), true)) {
-                polls.remove();
-            }
+        if (log != null) {
+            unparkIf(logPolls, this::tryAnswerFromLog);
+            log.trim(mailbox.platform().currentTimeMillis());
         }
         changeCount++;
-        if (!queryPolls.isEmpty()) {
+        if (queryPollCount > 0) {
             requestRefresh();
         }
     }
@@ -247,8 +428,11 @@ final class Watchers {
             return;
         }
         isRefreshPending = true;
-        long restNanos = restUntilNanos - mailbox.platform().nanoTime();
+        long nowNanos = mailbox.platform().nanoTime();
+        long restNanos = allowance.restNanos(nowNanos);
+        refreshDueNanos = nowNanos + restNanos;
         if (restNanos > 0) {
+            isBehind = true;
             mailbox.tellAfter(Duration.ofNanos(restNanos), new Refresh(this));
         } else {
             mailbox.tell(new Refresh(this));
@@ -269,63 +453,81 @@ final class Watchers {
 
     private void refresh() {
         isRefreshPending = false;
+        isBehind = false;
         long startNanos = mailbox.platform().nanoTime();
-        for (Iterator<Poll> polls = queryPolls.values().iterator(); polls.hasNext(); ) {
-            Poll poll = polls.next();
-            WatchedQuery query = Objects.requireNonNull(queries.get(poll.payload()));
-            query.refresh(mailbox, evaluateQuery, changeCount);
-            if (!query.isKnownTo(poll.key())) {
-                polls.remove();
-                answerQuery(poll, query);
+        long sliceNanos = QueryAllowance.sliceNanos(startNanos - refreshDueNanos);
+        List<WatchedQuery> due = new ArrayList<>();
+        for (WatchedQuery query : queries.values()) {
+            if (query.isDue(changeCount)) {
+                due.add(query);
             }
         }
-        long endNanos = mailbox.platform().nanoTime();
-        // One slow refresh may have been a pause of the JVM, which a rest would multiply.
-        long elapsedNanos = Math.min(lastRefreshNanos, endNanos - startNanos);
-        lastRefreshNanos = endNanos - startNanos;
-        restUntilNanos = endNanos
-                + (elapsedNanos > SLOW_REFRESH_NANOS
-                        ? Math.min(REST_FACTOR * elapsedNanos, TICK_INTERVAL.toNanos())
-                        : 0);
+        long nowNanos = startNanos;
+        for (WatchedQuery query : due) {
+            if (nowNanos - startNanos >= sliceNanos || allowance.restNanos(nowNanos) > 0) {
+                isBehind = true;
+                requestRefresh();
+                return;
+            }
+            evaluate(query, () -> {});
+            nowNanos = mailbox.platform().nanoTime();
+        }
     }
 
     /** Answers the polls that have waited long enough, which shows their nodes that this owner is still alive. */
     private boolean tick() {
-        for (Map<Poller, Poll> parked : List.of(queryPolls, logPolls)) {
-            for (Iterator<Poll> polls = parked.values().iterator(); polls.hasNext(); ) {
-                Poll poll = polls.next();
-                recentlyPolled.add(poll.payload());
-                if (poll.arrivalTick() < ticks) {
-                    polls.remove();
-                    poll.reply(PollResult.unchanged(poll.key()).toReply());
-                }
-            }
-        }
-        ticks++;
-        queries.keySet().retainAll(recentlyPolled);
+        boolean isWatched = wasPolled || queryPollCount > 0 || !logPolls.isEmpty();
+        dropUnusedQueries();
         if (log != null) {
             log.trim(mailbox.platform().currentTimeMillis());
-            log = recentlyPolled.contains(WatchKey.NO_QUERY) ? log : null;
         }
-        boolean isWatched = !recentlyPolled.isEmpty();
-        recentlyPolled.clear();
+        if (!wasLogPolled && logPolls.isEmpty()) {
+            dropLog();
+        }
+        unparkAllIf(poll -> {
+            boolean isExpired = poll.arrivalTick() < ticks;
+            if (isExpired) {
+                dismiss(poll);
+            }
+            return isExpired;
+        });
+        ticks++;
+        wasPolled = false;
+        wasLogPolled = false;
         if (isWatched) {
             mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
         }
         return isWatched;
     }
 
+    private void dropUnusedQueries() {
+        for (Iterator<WatchedQuery> all = queries.values().iterator(); all.hasNext(); ) {
+            WatchedQuery query = all.next();
+            boolean isUnused = !query.wasPolled && query.polls.isEmpty();
+            query.wasPolled = false;
+            if (isUnused || replyMemory.heldBytes() > replyMemory.cacheLimit()) {
+                dropReply(query);
+            }
+            if (isUnused) {
+                all.remove();
+                pollMemory.add(-query.bytes());
+            }
+        }
+    }
+
     /** Makes the polling nodes try again, because the instance is stopping. */
     void close() {
         returnParkedPolls("was stopped");
+        queries.clear();
+        pollMemory.resize(0);
+        replyMemory.resize(0);
+        dropLog();
     }
 
     private void returnParkedPolls(String reason) {
-        for (Map<Poller, Poll> parked : List.of(queryPolls, logPolls)) {
-            parked.values()
-                    .forEach(poll ->
-                            poll.delivery().replyTo().requestRetry(poll.delivery(), mailbox.label() + " " + reason));
-            parked.clear();
-        }
+        unparkAllIf(poll -> {
+            requestRetry(poll, reason);
+            return true;
+        });
     }
 }

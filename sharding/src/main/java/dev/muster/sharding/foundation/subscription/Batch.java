@@ -25,6 +25,14 @@ record Batch<T>(
         @Nullable GapReason gap,
         List<Update<T>> updates,
         long bytes) {
+    private static final int OVERHEAD_BYTES = 160;
+    private static final int UPDATE_OVERHEAD_BYTES = 80;
+
+    /** Estimates the size in memory, of which {@link #bytes} is only the encoded values. */
+    long estimatedBytes() {
+        return OVERHEAD_BYTES + bytes + (long) updates.size() * UPDATE_OVERHEAD_BYTES;
+    }
+
     static <T> Batch<T> decode(
             WatchKey poll, PollResult result, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         List<Update<T>> updates = new ArrayList<>(result.entries().size());

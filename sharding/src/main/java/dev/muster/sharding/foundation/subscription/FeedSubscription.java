@@ -44,6 +44,10 @@ final class FeedSubscription<T> implements Flow.Subscription, Runnable {
         return cursor;
     }
 
+    boolean hasDemand() {
+        return demand.get() > 0;
+    }
+
     void attach(SharedFeed<T> newFeed) {
         feed = newFeed;
     }

@@ -1,7 +1,10 @@
 package dev.muster.sharding.foundation.subscription;
 
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.LiveMemory;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -41,15 +44,31 @@ final class QueryFeed<R> extends SharedFeed<R> {
         if (result.entries().isEmpty()) {
             return () -> {};
         }
-        R decoded = decoder.apply(result.entries().get(0).value().cbor());
+        Cbor encoded = result.entries().get(0).value().cbor();
+        if (reply == null && !hasRoomForFirstReply(encoded.size())) {
+            return () -> fail(registry().refuseWithoutRoom(entity()));
+        }
+        R decoded = decoder.apply(encoded);
         boolean isChanged = !decoded.equals(reply);
         return () -> {
             hash = result.upTo();
             if (isChanged) {
                 reply = decoded;
                 replyId = hash;
+                bufferMemory().resize(encoded.size());
             }
         };
+    }
+
+    /**
+     * The size of a watch is unknown until its first reply, so that is the last moment to refuse it. A reply that is
+     * larger than all other live updates together passes, as it would if it were alone.
+     */
+    private boolean hasRoomForFirstReply(long bytes) {
+        MemoryBudget budget = registry().budget();
+        return bytes <= LiveMemory.HOLDER_FLOOR_BYTES
+                || bytes >= budget.usedBytes(MemoryUse.LIVE_UPDATES)
+                || LiveMemory.hasRoom(budget, bytes, 0);
     }
 
     @Override

@@ -6,7 +6,9 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -72,6 +74,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
             moveCount += isMoved ? 1 : 0;
             epoch = batch.epoch();
             position = batch.upTo();
+            chargeBatches();
         };
     }
 
@@ -81,6 +84,47 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
         while (recent.size() > 1 && (recent.size() > MAX_RECENT_BATCHES || recentBytes > MAX_RECENT_BYTES)) {
             recentBytes -= recent.remove().bytes();
         }
+    }
+
+    /**
+     * Charges the recent batches, and those that subscribers are in the middle of. Without room, only the newest batch
+     * and those of subscribers with demand stay. The others are read from the owner again when they are needed.
+     */
+    private void chargeBatches() {
+        if (isClosed()) {
+            return;
+        }
+        long limit = bufferMemory().cacheLimit();
+        long bytes = estimateBatches();
+        if (bytes > limit) {
+            for (FeedSubscription<Update<T>> subscription : subscribers()) {
+                if (!subscription.hasDemand()) {
+                    subscription.cursor().batch = null;
+                }
+            }
+            for (bytes = estimateBatches(); bytes > limit && recent.size() > 1; ) {
+                Batch<T> oldest = recent.remove();
+                recentBytes -= oldest.bytes();
+                bytes -= oldest.estimatedBytes();
+            }
+            bytes = estimateBatches();
+        }
+        bufferMemory().resize(bytes);
+    }
+
+    private long estimateBatches() {
+        Set<Batch<?>> distinct = Collections.newSetFromMap(new IdentityHashMap<>(recent.size() + 1));
+        distinct.addAll(recent);
+        for (FeedSubscription<Update<T>> subscription : subscribers()) {
+            if (subscription.cursor().batch != null) {
+                distinct.add(subscription.cursor().batch);
+            }
+        }
+        long bytes = 0;
+        for (Batch<?> batch : distinct) {
+            bytes += batch.estimatedBytes();
+        }
+        return bytes;
     }
 
     private boolean isAtFeed(Cursor cursor) {
@@ -172,6 +216,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
                 subscription.signal();
             }
         }
+        chargeBatches();
         readNext();
     }
 

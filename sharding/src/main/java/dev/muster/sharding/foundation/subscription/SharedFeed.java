@@ -3,10 +3,13 @@ package dev.muster.sharding.foundation.subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.LiveMemory;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -39,10 +42,17 @@ abstract class SharedFeed<T> {
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(800));
     private static final int FAILURES_BEFORE_WARNING = 10;
 
+    /** The feed, its collections and its open poll. */
+    private static final int FEED_OVERHEAD_BYTES = 1024;
+
+    private static final int SUBSCRIBER_BYTES = 192;
+
     private final PollTarget target;
     private final Subscriptions.Source source;
     private final Subscriptions registry;
     private final Executor executor;
+    private final LiveMemory subscriberMemory;
+    private final LiveMemory bufferMemory;
     private final Set<FeedSubscription<T>> subscribers = new LinkedHashSet<>();
 
     /** The subscribers that become ready with the reply to the current poll. */
@@ -56,6 +66,13 @@ abstract class SharedFeed<T> {
     private boolean hasPolled;
     private boolean isClosed;
     private int failures;
+
+    /**
+     * The polls that were refused since one was last allowed to wait. An owner without room still answers immediate
+     * polls, so their success must not end the backoff.
+     */
+    private int refusals;
+
     private String lastFailure = "";
 
     SharedFeed(PollTarget target, Subscriptions.Source source) {
@@ -63,6 +80,27 @@ abstract class SharedFeed<T> {
         this.source = source;
         this.registry = target.subscriptions();
         this.executor = registry.executor();
+        this.subscriberMemory = new LiveMemory(registry.budget());
+        this.bufferMemory = new LiveMemory(registry.budget());
+    }
+
+    /** Estimates the size of a feed without the updates that it keeps. */
+    static long estimateBytes(Subscriptions.Source source, int subscriberCount) {
+        return FEED_OVERHEAD_BYTES + source.query().cbor().size() + (long) subscriberCount * SUBSCRIBER_BYTES;
+    }
+
+    final synchronized boolean hasRoomForSubscriber() {
+        return subscriberMemory.hasRoom(SUBSCRIBER_BYTES);
+    }
+
+    /** Returns the account for the updates that the feed keeps. Called under the lock, while the feed is open. */
+    final LiveMemory bufferMemory() {
+        return bufferMemory;
+    }
+
+    /** Called under the lock. */
+    final boolean isClosed() {
+        return isClosed;
     }
 
     /** Returns the poll for whatever follows the feed's position. Called under the lock. */
@@ -94,6 +132,7 @@ abstract class SharedFeed<T> {
         }
         subscription.attach(this);
         subscribers.add(subscription);
+        subscriberMemory.resize(estimateBytes(source, subscribers.size()));
         registry.onSubscribersChanged(source.kind(), 1, subscribers.size());
         boolean isImmediateInFlight = currentPoll != null && currentPoll.isImmediate();
         if (isImmediateInFlight && canJoinPollInFlight(subscription.cursor())) {
@@ -117,6 +156,8 @@ abstract class SharedFeed<T> {
         onRemoved(subscription);
         if (subscribers.isEmpty()) {
             close();
+        } else if (!isClosed) {
+            subscriberMemory.resize(estimateBytes(source, subscribers.size()));
         }
     }
 
@@ -132,6 +173,8 @@ abstract class SharedFeed<T> {
     private void close() {
         isClosed = true;
         currentPoll = null;
+        subscriberMemory.resize(0);
+        bufferMemory.resize(0);
         registry.onFeedClosed(source, this);
     }
 
@@ -156,7 +199,7 @@ abstract class SharedFeed<T> {
 
     /** Sends a poll, and handles its outcome on a subscriber thread, because the reply may arrive on the entity's. */
     final void send(WatchKey key, Consumer<PollResult> onResult, Consumer<Throwable> onFailure) {
-        CompletableFuture<?> unused = target.poll(source.query(), key, POLL_TIMEOUT)
+        CompletableFuture<?> unused = sendToOwner(key)
                 .whenComplete((frame, failure) -> execute(() -> {
                     try {
                         if (failure == null) {
@@ -175,6 +218,14 @@ abstract class SharedFeed<T> {
                 }));
     }
 
+    private CompletableFuture<Cbor> sendToOwner(WatchKey key) {
+        try {
+            return target.poll(source.query(), key, POLL_TIMEOUT);
+        } catch (Overloaded refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+
     private void onResult(WatchKey key, PollResult result) {
         if (!isCurrent(key)) {
             return;
@@ -187,6 +238,7 @@ abstract class SharedFeed<T> {
             }
             apply.run();
             failures = 0;
+            refusals = key.isImmediate() ? refusals : 0;
             lastFailure = "";
             boolean hasNews = result.gap() != null || result.upTo() != key.position() || result.epoch() != key.epoch();
             toSignal = List.copyOf(hasNews ? subscribers : awaitingCurrentPoll);
@@ -222,7 +274,8 @@ abstract class SharedFeed<T> {
                     subscribers.size(),
                     lastFailure);
         }
-        retryLater(failures, this::poll);
+        refusals += failure instanceof Overloaded ? 1 : 0;
+        retryLater(Math.max(failures, refusals), this::poll);
     }
 
     /**

@@ -7,9 +7,12 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.SubscriberThreads;
+import dev.muster.sharding.foundation.watch.LiveMemory;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +37,7 @@ public final class Subscriptions implements Extension {
     private static final int MAX_FEEDS = 100_000;
 
     private final AskRegistry asks;
+    private final MemoryBudget budget;
     private final Supplier<Executor> executor;
     private final long nodeId;
     private final Map<Source, SharedFeed<?>> feeds = new ConcurrentHashMap<>();
@@ -72,6 +76,11 @@ public final class Subscriptions implements Extension {
      * @param nodeId differs between nodes
      */
     public Subscriptions(AskRegistry asks, Supplier<Executor> executor, long nodeId) {
+        this(asks, asks.budget(), executor, nodeId);
+    }
+
+    Subscriptions(AskRegistry asks, MemoryBudget budget, Supplier<Executor> executor, long nodeId) {
+        this.budget = budget;
         this.asks = asks;
         this.executor = executor;
         this.nodeId = nodeId;
@@ -127,10 +136,22 @@ public final class Subscriptions implements Extension {
         if (isClosed) {
             return nodeStopped();
         }
-        return subscriberCount.get() >= MAX_SUBSCRIBERS || (feeds.size() >= MAX_FEEDS && !feeds.containsKey(source))
-                ? new Overloaded("This node has reached its limit of " + MAX_SUBSCRIBERS + " subscribers, or of "
-                        + MAX_FEEDS + " different sources")
-                : null;
+        SharedFeed<?> feed = feeds.get(source);
+        if (subscriberCount.get() >= MAX_SUBSCRIBERS || (feeds.size() >= MAX_FEEDS && feed == null)) {
+            return new Overloaded("This node has reached its limit of " + MAX_SUBSCRIBERS + " subscribers, or of "
+                    + MAX_FEEDS + " different sources");
+        }
+        boolean hasRoom = feed == null
+                ? LiveMemory.hasRoom(budget, SharedFeed.estimateBytes(source, 1), 0)
+                : feed.hasRoomForSubscriber();
+        return hasRoom ? null : refuseWithoutRoom(source.entity());
+    }
+
+    /** Counts a subscription for which the budget has no room, and returns its failure. */
+    Overloaded refuseWithoutRoom(EntityName entity) {
+        budget.recordRefusal(MemoryUse.LIVE_UPDATES);
+        return new Overloaded("This node has no room for another subscription to " + entity
+                + " in its memory budget; cancel other subscriptions, or raise muster.memory-budget");
     }
 
     @SuppressWarnings("unchecked") // The source determines the type of its feed's elements.
@@ -172,6 +193,10 @@ public final class Subscriptions implements Extension {
 
     void onPollFailed() {
         failedPolls.increment();
+    }
+
+    MemoryBudget budget() {
+        return budget;
     }
 
     AskRegistry asks() {

@@ -29,7 +29,7 @@ public record PollResult(
     /** A result stays within these limits, unless it has only one entry. */
     static final int MAX_ENTRIES = 1000;
 
-    static final int MAX_BYTES = 128 << 10;
+    public static final int MAX_BYTES = 128 << 10;
 
     private static final int VERSION = 1;
 

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.watch;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -11,11 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The latest entries of a feed, in the memory of the entity that owns it. For a topic this is all that exists. For the
- * events of an entity it saves reading the store for followers that keep up. Not thread safe.
+ * events of an entity it saves reading the store for followers that keep up. A log that is charged to the budget
+ * drops its oldest entries early if there is no room for them. Not thread safe.
  */
 @Pure
 public final class UpdateLog {
     private static final long MAX_AGE_MILLIS = 60_000;
+    private static final int ENTRY_OVERHEAD_BYTES = 96;
 
     private final int maxEntries;
     private final int maxBytes;
@@ -23,6 +26,8 @@ public final class UpdateLog {
     private long epoch;
     private long head;
     private long bytes;
+    private @Nullable LiveMemory memory;
+    private boolean isFollowed;
 
     /** An entity that is a topic. Its log takes the place of a state, so other entities need no field for one. */
     public interface Owner {
@@ -56,6 +61,29 @@ public final class UpdateLog {
         epoch = epoch == 0 ? random | 1 : epoch;
     }
 
+    /** Charges the entries to a budget from now on, until {@link #release}. */
+    public void chargeTo(MemoryBudget budget) {
+        if (memory == null) {
+            memory = new LiveMemory(budget);
+            memory.resize(estimatedBytes());
+        }
+    }
+
+    public void release() {
+        if (memory != null) {
+            memory.resize(0);
+            memory = null;
+        }
+    }
+
+    /**
+     * Sets whether nodes poll this log. If so, a new entry is kept even without room until the next {@link #trim}, so
+     * that the parked polls get it.
+     */
+    public void setFollowed(boolean isFollowed) {
+        this.isFollowed = isFollowed;
+    }
+
     public long head() {
         return head;
     }
@@ -67,17 +95,30 @@ public final class UpdateLog {
         Entry entry = new Entry(++head, value, nowMillis);
         entries.add(entry);
         bytes += entry.size();
-        trim(nowMillis);
+        trim(nowMillis, isFollowed ? 1 : 0);
     }
 
-    /** Drops the oldest entries that exceed the limits. */
+    /** Drops the oldest entries that exceed the limits, or for which the budget has no room. */
     public void trim(long nowMillis) {
+        trim(nowMillis, 0);
+    }
+
+    private void trim(long nowMillis, int keptWithoutRoom) {
+        long room = memory == null ? Long.MAX_VALUE : isFollowed ? memory.cacheLimit() : memory.idleCacheLimit();
         while (!entries.isEmpty()
                 && (entries.size() > maxEntries
                         || bytes > maxBytes
+                        || (estimatedBytes() > room && entries.size() > keptWithoutRoom)
                         || nowMillis - entries.getFirst().addedMillis() > MAX_AGE_MILLIS)) {
             bytes -= entries.removeFirst().size();
         }
+        if (memory != null) {
+            memory.resize(estimatedBytes());
+        }
+    }
+
+    private long estimatedBytes() {
+        return bytes + (long) entries.size() * ENTRY_OVERHEAD_BYTES;
     }
 
     /** Returns whether a poll has seen everything, so that it may wait. */

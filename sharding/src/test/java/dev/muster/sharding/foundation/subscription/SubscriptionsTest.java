@@ -10,6 +10,8 @@ import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
@@ -29,8 +31,10 @@ class SubscriptionsTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final List<Poll> polls = new ArrayList<>();
 
+    private final MemoryBudget budget = new MemoryBudget(1L << 30);
+
     /** Has no ask registry, which only a failed poll needs. */
-    private final Subscriptions subscriptions = new Subscriptions(null, () -> tasks::add, 1);
+    private final Subscriptions subscriptions = new Subscriptions(null, budget, () -> tasks::add, 1);
 
     private record Poll(WatchKey key, CompletableFuture<Cbor> reply) {}
 
@@ -125,6 +129,43 @@ class SubscriptionsTest {
         shared.subscription.cancel();
 
         assertThat(subscribe("a").failures).isEmpty();
+    }
+
+    @Test
+    void one_source_cannot_take_all_the_room_for_subscriptions() {
+        leaveOnly(1 << 20);
+
+        while (subscribe("a").failures.isEmpty()) {
+            assertThat(budget.usedBytes(MemoryUse.LIVE_UPDATES)).isLessThan(1 << 19);
+        }
+
+        assertThat(subscribe("a").failures).singleElement().isInstanceOf(Overloaded.class);
+        assertThat(subscribe("b").failures).isEmpty();
+        assertThat(budget.refusals(MemoryUse.LIVE_UPDATES)).isEqualTo(2);
+    }
+
+    @Test
+    void a_stalled_subscriber_without_room_reads_from_the_owner_again() {
+        leaveOnly(1 << 10);
+        Collector stalled = new Collector(2);
+        feed("a").subscribe(stalled);
+        answer(0, 0, 0);
+        for (int poll = 1; poll <= 10; poll++) {
+            answer(poll, (poll - 1) * 500L, poll * 500L);
+        }
+        assertThat(budget.usedBytes(MemoryUse.LIVE_UPDATES)).isLessThan(50_000);
+
+        stalled.subscription.request(2);
+        runTasks();
+        answer(polls.size() - 1, 1, 10);
+
+        assertThat(stalled.values()).containsExactly(1L, 2L, 3L);
+        stalled.subscription.cancel();
+        assertThat(budget.usedBytes(MemoryUse.LIVE_UPDATES)).isZero();
+    }
+
+    private void leaveOnly(long bytes) {
+        budget.charge(MemoryUse.QUEUED, budget.limitBytes() - bytes);
     }
 
     private Collector subscribe(String id) {

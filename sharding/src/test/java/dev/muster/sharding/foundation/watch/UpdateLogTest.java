@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.List;
 import java.util.Objects;
@@ -82,6 +84,48 @@ class UpdateLogTest {
         append(events, 1, 300 << 10);
 
         assertThat(events.read(new WatchKey(1, 0, 0, true))).isNull();
+    }
+
+    @Test
+    void a_topic_without_room_drops_its_oldest_messages_and_leaves_room_for_others() {
+        MemoryBudget budget = new MemoryBudget(1 << 20);
+        topic.chargeTo(budget);
+        topic.setFollowed(true);
+
+        append(topic, 1000, 1000);
+
+        assertThat(read(0).gap()).isEqualTo(GapReason.FELL_BEHIND);
+        assertThat(read(900).gap()).isNull();
+        assertThat(budget.usedBytes()).isBetween(200_000L, 1L << 18);
+    }
+
+    @Test
+    void many_logs_leave_room_for_subscriptions() {
+        MemoryBudget budget = new MemoryBudget(1 << 20);
+
+        for (int count = 0; count < 50; count++) {
+            UpdateLog log = UpdateLog.forEvents(0);
+            log.chargeTo(budget);
+            log.setFollowed(true);
+            append(log, 300, 1000);
+            log.trim(0);
+        }
+
+        assertThat(budget.room(MemoryUse.LIVE_UPDATES)).isGreaterThan(200_000);
+    }
+
+    @Test
+    void a_followed_topic_keeps_a_message_without_room_until_it_is_trimmed() {
+        MemoryBudget budget = new MemoryBudget(1 << 10);
+        topic.chargeTo(budget);
+        topic.setFollowed(true);
+
+        append(topic, 1, 100_000);
+        assertThat(read(0).entries()).hasSize(1);
+        topic.trim(0);
+
+        assertThat(read(0).gap()).isEqualTo(GapReason.FELL_BEHIND);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     private PollResult read(long position) {
