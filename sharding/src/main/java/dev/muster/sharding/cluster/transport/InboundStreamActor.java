@@ -3,10 +3,12 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -18,6 +20,9 @@ import org.slf4j.Logger;
 /**
  * Receives one stream number from every other node, dispatches the messages and returns credit for them. Its actor path
  * is the same on all nodes, so Artery compresses the recipient to four bytes. It never throws, whatever it receives.
+ *
+ * <p>A tell is queued even if there is no room for it. The credit then {@linkplain PauseTracker pauses} further tells at
+ * their sender. A sender of an earlier release cannot pause them, so its credit is delayed instead.
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
@@ -33,6 +38,13 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
      */
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
+    private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
+    /**
+     * A sender that cannot pause gets credit at least this often, because its stream also carries replies and flush
+     * markers.
+     */
+    private static final Duration MAX_CREDIT_WITHHOLDING = Duration.ofSeconds(1);
+
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
@@ -43,7 +55,8 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     record NodeRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
     private enum Tick implements NoSerializationVerificationNeeded {
-        INSTANCE
+        SEND_CREDIT,
+        REVIEW_PAUSES
     }
 
     /** The receive state for one sending node. */
@@ -52,9 +65,13 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         private final long session;
         private final ReceiveWindow window = new ReceiveWindow(CREDIT_THRESHOLD, CREDIT_DELAY.toNanos());
         private final ChunkAssembler assembler = new ChunkAssembler();
+        private final PauseTracker pauseTracker;
+        private Pauses announcedPauses = Pauses.NONE;
+        private long lastCreditNanos = System.nanoTime();
         private ActorRef creditTo;
 
-        SenderState(NodeId node, long session, ActorRef creditTo) {
+        SenderState(NodeId node, long session, PauseTracker pauseTracker, ActorRef creditTo) {
+            this.pauseTracker = pauseTracker;
             this.node = node;
             this.session = session;
             this.creditTo = creditTo;
@@ -82,7 +99,8 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         return receiveBuilder()
                 .match(StreamBatch.class, this::onBatch)
                 .match(NodeRemoved.class, removed -> removeSender(removed.node()))
-                .match(Tick.class, tick -> senders.values().forEach(this::sendCreditIfDue))
+                .matchEquals(Tick.SEND_CREDIT, tick -> senders.values().forEach(this::sendCreditIfDue))
+                .matchEquals(Tick.REVIEW_PAUSES, tick -> reviewPauses())
                 .build();
     }
 
@@ -104,7 +122,9 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             transport.counters().lostOnStreams.add(lost);
             senderState.assembler.reset();
         }
+        chargePartialMessage(-bufferedBefore); // A message that this batch completes must not compete with itself.
         dispatchBatch(batch, senderState);
+        chargePartialMessage(senderState.assembler.bufferedBytes());
         transport.counters().incompleteBytes.add(senderState.assembler.bufferedBytes() - bufferedBefore);
         sendCreditIfDue(senderState);
     }
@@ -113,12 +133,23 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         SenderState removed = senders.remove(node);
         if (removed != null) {
             transport.counters().incompleteBytes.add(-removed.assembler.bufferedBytes());
+            chargePartialMessage(-removed.assembler.bufferedBytes());
+        }
+    }
+
+    private void chargePartialMessage(int bytes) {
+        if (bytes != 0) {
+            transport.budget().charge(MemoryUse.QUEUED, bytes);
         }
     }
 
     private void dispatchBatch(StreamBatch batch, SenderState senderState) {
         BatchDispatcher dispatcher = new BatchDispatcher(
-                transport, binding.stream(), senderState.node, senderState.assembler, (delivery, admission) -> {});
+                transport, binding.stream(), senderState.node, senderState.assembler, (tell, admission) -> {
+                    if (senderState.pauseTracker.onExcessTell(tell, admission)) {
+                        transport.counters().senderPauses.increment();
+                    }
+                });
         try {
             int count = StreamItemCodec.read(batch.items(), dispatcher);
             if (count != batch.messageCount()) {
@@ -154,7 +185,9 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
                 }
             }
             removeSender(batch.from());
-            state = new SenderState(batch.from(), batch.session(), getSender());
+            PauseTracker pauseTracker = new PauseTracker(
+                    binding.handler()::admit, use -> transport.budget().hasRoom(use, 1, 0));
+            state = new SenderState(batch.from(), batch.session(), pauseTracker, getSender());
             senders.put(batch.from(), state);
         }
         if (state.session > batch.session()) {
@@ -164,20 +197,47 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         return state;
     }
 
+    /** Ends the pauses for which there is room again. */
+    private void reviewPauses() {
+        for (SenderState senderState : senders.values()) {
+            if (!senderState.pauseTracker.pauses().isEmpty()) {
+                senderState.pauseTracker.review();
+                sendCreditIfDue(senderState);
+            }
+        }
+    }
+
     private void sendCreditIfDue(SenderState senderState) {
-        senderState
-                .window
-                .pollCredit(System.nanoTime())
-                .ifPresent(acknowledged -> senderState.creditTo.tell(
-                        new StreamCredit(
-                                transport.self(),
-                                senderState.node.uid(),
-                                binding.stream(),
-                                senderState.session,
-                                acknowledged),
-                        getSelf()));
-        if (senderState.window.hasPendingCredit() && !getTimers().isTimerActive(Tick.INSTANCE)) {
-            getTimers().startSingleTimer(Tick.INSTANCE, Tick.INSTANCE, CREDIT_DELAY);
+        long nowNanos = System.nanoTime();
+        Pauses pauses = senderState.pauseTracker.pauses();
+        if (!pauses.isEmpty() && !getTimers().isTimerActive(Tick.REVIEW_PAUSES)) {
+            getTimers().startSingleTimer(Tick.REVIEW_PAUSES, Tick.REVIEW_PAUSES, PAUSE_REVIEW_INTERVAL);
+        }
+        if (!pauses.isEmpty() && !binding.handler().supportsBackPressure(senderState.node)) {
+            if (nowNanos - senderState.lastCreditNanos < MAX_CREDIT_WITHHOLDING.toNanos()) {
+                return;
+            }
+            pauses = Pauses.NONE;
+        }
+        if (!pauses.equals(senderState.announcedPauses)) {
+            senderState.announcedPauses = pauses;
+            senderState.window.requestCredit();
+        }
+        Optional<StreamPosition> acknowledged = senderState.window.pollCredit(nowNanos);
+        if (acknowledged.isPresent()) {
+            senderState.lastCreditNanos = nowNanos;
+            senderState.creditTo.tell(
+                    new StreamCredit(
+                            transport.self(),
+                            senderState.node.uid(),
+                            binding.stream(),
+                            senderState.session,
+                            acknowledged.get(),
+                            pauses),
+                    getSelf());
+        }
+        if (senderState.window.hasPendingCredit() && !getTimers().isTimerActive(Tick.SEND_CREDIT)) {
+            getTimers().startSingleTimer(Tick.SEND_CREDIT, Tick.SEND_CREDIT, CREDIT_DELAY);
         }
     }
 }

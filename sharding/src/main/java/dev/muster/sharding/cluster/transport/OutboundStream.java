@@ -1,19 +1,23 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * One of the ordered message streams to another node. Senders add messages to a bounded queue, and a single task drains
@@ -21,18 +25,16 @@ import org.jspecify.annotations.Nullable;
  * each message is sent immediately in its own batch.
  *
  * <p>A message that is larger than a batch is split into chunks, one per batch, and messages to other entities may pass
- * it (see {@link SendSequencer}). Requests to one entity keep the order in which they were enqueued.
+ * it. They also pass the tells that the receiver has paused (see {@link SendSequencer}). The asks and tells to one entity
+ * keep the order in which they were enqueued. {@link UnsentItems} bounds the queue.
  *
  * <p>Thread safe. Some fields are accessed only by the send task, as their comments note.
  */
 public final class OutboundStream implements Runnable {
-    /** The maximum number of queued requests and, separately, of queued replies. */
+    private static final Logger LOG = OneLineLogger.of(OutboundStream.class);
+
+    /** The maximum number of queued requests, apart from paused ones. The memory budget limits their size. */
     public static final int MAX_QUEUED = 10_000;
-    /**
-     * Further requests are rejected once the queued ones reach this size. Requests that are not yet encoded are small
-     * and do not count.
-     */
-    static final long MAX_QUEUED_BYTES = 64 << 20;
     /**
      * The flow control window. The batches of all four streams must fit in Artery's outbound queue, which drops any
      * overflow.
@@ -52,6 +54,7 @@ public final class OutboundStream implements Runnable {
     private static final int MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK = 256 << 10;
 
     private static final Duration CREDIT_PROBE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration DROP_WARNING_INTERVAL = Duration.ofMinutes(1);
     private static final int MAX_BATCHES_PER_RUN = 16;
 
     private final StreamTransport transport;
@@ -59,10 +62,8 @@ public final class OutboundStream implements Runnable {
     private final ActorRef inboundStream;
     private final RemoteReceiver receiver;
     private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger queuedCount = new AtomicInteger();
-    private final AtomicLong queuedBytes = new AtomicLong();
-    /** The number of replies and returned tells in the queue. */
-    private final AtomicInteger queuedReplies = new AtomicInteger();
+    private final UnsentItems unsent;
+    private final AtomicLong nextDropWarningNanos = new AtomicLong(System.nanoTime());
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile boolean isClosed;
@@ -72,6 +73,10 @@ public final class OutboundStream implements Runnable {
     private volatile StreamPosition sent = StreamPosition.START;
     /** The latest position that the receiver has acknowledged. */
     private volatile StreamPosition acknowledged = StreamPosition.START;
+    /** The pauses in the latest credit. */
+    private volatile Pauses pauses = Pauses.NONE;
+    /** Whether a credit has arrived that the send task has not applied yet. */
+    private volatile boolean hasNewCredit;
     /** Set by a tick to make the blocked send task check whether a credit probe is due. */
     private volatile boolean isProbeCheckDue;
 
@@ -87,8 +92,12 @@ public final class OutboundStream implements Runnable {
     private int largeItemOffset;
     /** Confined to the send task. */
     private boolean lastBatchHadChunk;
-    /** Whether the asks sent to the removed node have been failed. Confined to the send task. */
-    private boolean isRemovalReported;
+    /** The position that must be acknowledged before throttled lanes send more. Confined to the send task. */
+    private @Nullable StreamPosition roundEnd;
+    /** Confined to the send task. */
+    private long lastThrottleProbeNanos = System.nanoTime();
+    /** Whether the asks sent to the removed node have been failed. */
+    private volatile boolean isRemovalReported;
 
     /** Which messages are blocked waiting for credit. */
     private enum BlockedOn {
@@ -108,7 +117,8 @@ public final class OutboundStream implements Runnable {
         this.destination = destination;
         this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
         this.receiver = new RemoteReceiver(transport, destination.node());
-        this.sequencer = new SendSequencer(receiver::needsChunking);
+        this.unsent = new UnsentItems(transport.budget());
+        this.sequencer = new SendSequencer(receiver::needsChunking, unsent);
     }
 
     int number() {
@@ -129,32 +139,60 @@ public final class OutboundStream implements Runnable {
         if (request.delivery().replyTo().isOneWay()) {
             receiver.requireWithinSizeLimit(request);
         }
-        if (queuedCount.get() - queuedReplies.get() >= MAX_QUEUED || queuedBytes.get() >= MAX_QUEUED_BYTES) {
+        if (!unsent.hasRoomForRequest(request.delivery(), pauses)) {
             transport.counters().streamOverflows.increment();
+            transport.budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
         enqueue(request);
         return true;
     }
 
-    /** Enqueues a reply, or drops it if too many replies are queued. */
-    public void sendReply(long correlationId, EncodedReply answer) {
-        if (queuedReplies.get() >= MAX_QUEUED) {
-            transport.counters().unsentReplies.increment();
-            return;
+    /**
+     * Fails an ask from the receiving node if that node does not take its replies fast enough. Refusing an ask before it
+     * is applied is better than dropping its reply afterward.
+     *
+     * @return whether the request was refused
+     */
+    boolean refuseIfRepliesAreBackedUp(RequestDelivery ask) {
+        if (unsent.hasRoomForMoreReplies() || !ask.isFromCaller()) {
+            return false;
         }
-        queuedReplies.incrementAndGet();
-        enqueue(new StreamItem.Reply(correlationId, answer));
+        transport.counters().overloads.increment();
+        transport.budget().recordRefusal(MemoryUse.UNSENT_REPLIES);
+        ask.replyTo()
+                .fail(
+                        ReplyStatus.OVERLOADED,
+                        ask.label() + ": too many replies are queued for "
+                                + destination.node().address() + "; nothing was done");
+        return true;
     }
 
-    /** Enqueues a tell to be returned to the node that sent it, or drops it if too many replies are queued. */
+    /** Enqueues a reply, or drops it if the queued replies are far beyond their share of the memory budget. */
+    public void sendReply(long correlationId, EncodedReply answer) {
+        enqueueOrDrop(new StreamItem.Reply(correlationId, answer), transport.counters().unsentReplies);
+    }
+
+    /** Enqueues a tell to be returned to the node that sent it, or drops it like a reply. */
     void returnTell(RequestDelivery tell, String reason) {
-        if (queuedReplies.get() >= MAX_QUEUED) {
-            transport.counters().undeliveredRequests.increment();
+        enqueueOrDrop(new StreamItem.ReturnedTell(tell, reason), transport.counters().undeliveredRequests);
+    }
+
+    private void enqueueOrDrop(StreamItem reply, LongAdder dropped) {
+        if (!unsent.mustDropReply()) {
+            enqueue(reply);
             return;
         }
-        queuedReplies.incrementAndGet();
-        enqueue(new StreamItem.ReturnedTell(tell, reason));
+        dropped.increment();
+        long nowNanos = System.nanoTime();
+        long dueNanos = nextDropWarningNanos.get();
+        if (nowNanos - dueNanos >= 0
+                && nextDropWarningNanos.compareAndSet(dueNanos, nowNanos + DROP_WARNING_INTERVAL.toNanos())) {
+            LOG.warn(
+                    "Dropping replies and returned tells for [{}], because the queued ones exceed the memory budget."
+                            + " Check that node and the network, or raise muster.memory-budget",
+                    destination.node());
+        }
     }
 
     /**
@@ -162,8 +200,7 @@ public final class OutboundStream implements Runnable {
      * held requests and flush markers.
      */
     void enqueue(StreamItem item) {
-        queuedCount.incrementAndGet();
-        adjustQueuedBytes(item, 1);
+        unsent.add(item);
         queue.add(item);
         if (blockedOn != BlockedOn.ALL || isClosed) {
             schedule();
@@ -171,11 +208,14 @@ public final class OutboundStream implements Runnable {
     }
 
     /** Records that the receiver has consumed the stream up to a position. Must be called by one thread at a time. */
-    void onCredit(long session, StreamPosition position) {
-        if (session != destination.session() || !position.isAtMost(sent)) {
+    void onCredit(StreamCredit credit) {
+        StreamPosition position = credit.acknowledged();
+        if (credit.session() != destination.session() || !position.isAtMost(sent)) {
             transport.counters().strayBatches.increment();
         } else if (acknowledged.isAtMost(position)) {
+            pauses = credit.pauses();
             acknowledged = position;
+            hasNewCredit = true;
             blockedOn = BlockedOn.NONE;
             schedule();
         }
@@ -184,6 +224,8 @@ public final class OutboundStream implements Runnable {
     void tick(long nowNanos) {
         if (blockedOn != BlockedOn.NONE) {
             isProbeCheckDue = true;
+            schedule();
+        } else if (unsent.hasThrottledRequests()) {
             schedule();
         }
     }
@@ -194,27 +236,31 @@ public final class OutboundStream implements Runnable {
         schedule();
     }
 
+    /** Returns the number of items that have not been sent yet, including paused ones. */
     public int queuedCount() {
-        return queuedCount.get();
+        return unsent.count();
     }
 
     @Override
     public void run() {
+        boolean isUnfinished = true;
         try {
-            drain();
+            isUnfinished = drain();
         } finally {
+            unsent.commitRemovals();
             isScheduled.set(false);
-            if (hasSendableWork()) {
+            if (hasSendableWork(isUnfinished)) {
                 schedule();
             }
         }
     }
 
-    private boolean hasSendableWork() {
-        if (isClosed || blockedOn == BlockedOn.NONE) {
-            return queuedCount.get() > 0;
+    private boolean hasSendableWork(boolean isUnfinished) {
+        if (isClosed) {
+            return unsent.count() > 0 || !isRemovalReported;
         }
-        return blockedOn == BlockedOn.CHUNKS && !queue.isEmpty();
+        boolean hasNewItems = blockedOn != BlockedOn.ALL && !queue.isEmpty();
+        return hasNewItems || ((isUnfinished || hasNewCredit) && unsent.count() > 0);
     }
 
     private void schedule() {
@@ -223,19 +269,56 @@ public final class OutboundStream implements Runnable {
         }
     }
 
-    private void drain() {
+    /** Sends what it can. Returns true if it has stopped only to let other tasks run. */
+    private boolean drain() {
         boolean canContinue = true;
         blockedOn = BlockedOn.NONE;
         for (int run = 0; canContinue && run < MAX_BATCHES_PER_RUN; run++) {
             if (isClosed) {
                 dropAll();
-                return;
+                return false;
             }
-            StreamPosition lastAcknowledged = acknowledged;
-            window.onCredit(lastAcknowledged);
+            StreamPosition lastAcknowledged = applyCredit();
+            if (unsent.hasThrottledRequests()) {
+                advanceThrottledLanes(lastAcknowledged);
+            }
             canContinue = sendBatch()
                     || hasUnstartedLargeItem()
                     || ((nextItem != null || largeItem != null) && !blockAndProbeIfDue(lastAcknowledged));
+        }
+        return canContinue;
+    }
+
+    /** Applies the latest credit and returns its position. */
+    private StreamPosition applyCredit() {
+        if (hasNewCredit) {
+            hasNewCredit = false;
+        }
+        StreamPosition position = acknowledged; // Read first, so that the pauses are at least as recent.
+        sequencer.setPauses(pauses);
+        window.onCredit(position);
+        return position;
+    }
+
+    /**
+     * Requests credit at the end of a round, and starts the next round once it has arrived. It also requests credit
+     * periodically, in case the one that ended a pause was lost.
+     */
+    private void advanceThrottledLanes(StreamPosition lastAcknowledged) {
+        long nowNanos = System.nanoTime();
+        boolean needsCredit = nowNanos - lastThrottleProbeNanos >= CREDIT_PROBE_INTERVAL.toNanos();
+        if (!sequencer.isRoundComplete()) {
+            roundEnd = null;
+        } else if (roundEnd == null) {
+            roundEnd = window.sent();
+            needsCredit = true;
+        } else if (roundEnd.isAtMost(lastAcknowledged)) {
+            roundEnd = null;
+            sequencer.startNextRound();
+        }
+        if (needsCredit) {
+            lastThrottleProbeNanos = nowNanos;
+            transmit(window.sent(), 0, StreamItemCodec.NO_ITEMS);
         }
     }
 
@@ -266,7 +349,7 @@ public final class OutboundStream implements Runnable {
         StreamPosition startPosition = window.recordSent(messages, frame.size());
         sent = window.sent();
         transmit(startPosition, messages, frame);
-        queuedCount.addAndGet(chunkCount - messages);
+        unsent.commitRemovals();
         return true;
     }
 
@@ -289,7 +372,6 @@ public final class OutboundStream implements Runnable {
         largeItemOffset = chunk.endOffset();
         if (chunk.isLast()) {
             markSent(message.item());
-            queuedCount.decrementAndGet();
             finishLargeItem();
         }
         return true;
@@ -356,7 +438,7 @@ public final class OutboundStream implements Runnable {
     /** Returns the next message that is small enough to send without chunking, or null if there is none. */
     private @Nullable EncodedItem peekNextItem() {
         while (nextItem == null) {
-            StreamItem item = sequencer.pollSmall(this::poll);
+            StreamItem item = sequencer.pollSmall(queue::poll);
             if (item == null) {
                 return null;
             }
@@ -367,45 +449,29 @@ public final class OutboundStream implements Runnable {
 
     /**
      * Encodes a message. If it cannot be encoded or the receiver does not support it, notifies its sender and returns
-     * null.
+     * null. Also returns null for an ask that is no longer waiting.
      */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
+        if (item instanceof StreamItem.Request ask && ask.delivery().replyTo().isFinished()) {
+            unsent.remove(item);
+            return null;
+        }
         try {
             if (item instanceof StreamItem.Request request && !receiver.accepts(request)) {
-                untrackUnsent(item);
+                unsent.remove(item);
                 receiver.retryUnsupported(request.delivery());
                 return null;
             }
             return new EncodedItem(item, StreamItemCodec.write(item, transport.protocols()));
         } catch (UnserializableMessage unserializable) {
-            untrackUnsent(item);
+            unsent.remove(item);
             receiver.rejectUnserializable(item, String.valueOf(unserializable.getMessage()));
             return null;
         }
     }
 
-    private @Nullable StreamItem poll() {
-        StreamItem item = queue.poll();
-        if (item instanceof StreamItem.Reply || item instanceof StreamItem.ReturnedTell) {
-            queuedReplies.decrementAndGet();
-        }
-        return item;
-    }
-
-    /** Removes a message that will not be sent from the queue counters. */
-    private void untrackUnsent(StreamItem item) {
-        queuedCount.decrementAndGet();
-        adjustQueuedBytes(item, -1);
-    }
-
-    private void adjustQueuedBytes(StreamItem item, int sign) {
-        if (item instanceof StreamItem.Request && item.payloadBytes() > 0) {
-            queuedBytes.addAndGet((long) sign * item.payloadBytes());
-        }
-    }
-
     private void markSent(StreamItem item) {
-        adjustQueuedBytes(item, -1);
+        unsent.remove(item);
         if (item instanceof StreamItem.Request request) {
             request.delivery().replyTo().markSentTo(destination.node());
         }
@@ -416,7 +482,8 @@ public final class OutboundStream implements Runnable {
             drop(nextItem.item());
             nextItem = null;
         }
-        for (StreamItem item = sequencer.pollAny(this::poll); item != null; item = sequencer.pollAny(this::poll)) {
+        sequencer.removeAll().forEach(this::drop);
+        for (StreamItem item = queue.poll(); item != null; item = queue.poll()) {
             drop(item);
         }
         largeItem = null;
@@ -427,7 +494,7 @@ public final class OutboundStream implements Runnable {
     }
 
     private void drop(StreamItem item) {
-        untrackUnsent(item);
+        unsent.remove(item);
         receiver.failUnsent(item);
     }
 }

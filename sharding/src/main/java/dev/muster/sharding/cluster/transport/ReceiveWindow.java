@@ -66,6 +66,11 @@ public final class ReceiveWindow {
         return Optional.of(received);
     }
 
+    /** Makes credit due now, as a probe does. */
+    void requestCredit() {
+        isProbed = true;
+    }
+
     /** Returns whether credit is due now or will become due after the delay. */
     public boolean hasPendingCredit() {
         return hasPendingCredit;

@@ -4,6 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.util.LinkedHashSet;
+import java.util.List;
 
 /** Encodes and decodes the batches and credits that the two ends of a stream exchange. */
 public final class StreamFrameCodec {
@@ -37,6 +39,12 @@ public final class StreamFrameCodec {
                 .writeVarint(credit.stream())
                 .writeVarint(credit.session());
         write(credit.acknowledged(), out);
+        Pauses pauses = credit.pauses();
+        if (!pauses.isEmpty()) {
+            out.writeVarint(pauses.allTells() ? 1 : 0)
+                    .writeVarint(pauses.entities().size());
+            pauses.entities().forEach(entity -> out.writeString(entity.type()).writeString(entity.id()));
+        }
     }
 
     public static StreamCredit readCredit(FrameReader in) {
@@ -45,7 +53,15 @@ public final class StreamFrameCodec {
                 in.readFixed64(),
                 readStreamNumber(in),
                 in.readVarintAtMost(MAX_POSITION),
-                readPosition(in));
+                readPosition(in),
+                in.remaining() > 0 ? readPauses(in) : Pauses.NONE);
+    }
+
+    private static Pauses readPauses(FrameReader in) {
+        boolean allTells = in.readVarintAtMost(1) == 1;
+        List<EntityKey> entities = in.readList(
+                Pauses.MAX_ENTITIES, 2, entry -> new EntityKey(WireFields.readName(entry), WireFields.readName(entry)));
+        return new Pauses(allTells, new LinkedHashSet<>(entities));
     }
 
     private static int readStreamNumber(FrameReader in) {

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -44,6 +45,7 @@ public final class StreamTransport implements Extension {
     private final ExtendedActorSystem system;
     private final NodeId self;
     private final ShardingStats counters;
+    private final MemoryBudget budget;
     private final ProtocolRegistry protocols;
     private final ExecutionContextExecutor executor;
     private final Executor replyExecutor;
@@ -66,6 +68,7 @@ public final class StreamTransport implements Extension {
                 address.getPort().orElseThrow(),
                 AddressUidExtension.get((ActorSystem) system).longAddressUid());
         this.counters = ShardingStats.of(system);
+        this.budget = MemoryBudget.of(system);
         this.protocols = ProtocolRegistry.of(system);
         this.executor = system.dispatchers().lookup(DISPATCHER);
         this.replyExecutor = EntityThreads.of(system).executor();
@@ -124,7 +127,7 @@ public final class StreamTransport implements Extension {
         if (nodeStreams == null || credit.toUid() != self.uid()) {
             counters.strayBatches.increment();
         } else {
-            nodeStreams.streamAt(credit.stream()).onCredit(credit.session(), credit.acknowledged());
+            nodeStreams.streamAt(credit.stream()).onCredit(credit);
         }
     }
 
@@ -149,6 +152,10 @@ public final class StreamTransport implements Extension {
 
     ShardingStats counters() {
         return counters;
+    }
+
+    MemoryBudget budget() {
+        return budget;
     }
 
     TransportHandler handler() {

@@ -25,6 +25,7 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -58,7 +59,8 @@ final class LinkedNodes implements AutoCloseable {
                 "muster",
                 ConfigFactory.parseString(
                                 "pekko { actor.provider = remote, loglevel = WARNING, log-dead-letters = off, "
-                                        + "remote.artery.canonical { hostname = \"127.0.0.1\", port = 0 } }")
+                                        + "remote.artery.canonical { hostname = \"127.0.0.1\", port = 0 } }, "
+                                        + "muster.memory-budget = 192 MiB")
                         .withFallback(ConfigFactory.load()));
         final ShardingStats tallies = ShardingStats.of(system);
         final StreamTransport transport = StreamTransport.of(system);
@@ -70,6 +72,9 @@ final class LinkedNodes implements AutoCloseable {
         volatile int largestMessage = 1 << 24;
         /** Whether the other node runs the first release. */
         volatile boolean isOtherOfFirstRelease;
+
+        /** The entities on this node that have no room. */
+        final Set<String> fullEntities = ConcurrentHashMap.newKeySet();
 
         private volatile @Nullable Taker taker;
 
@@ -102,7 +107,17 @@ final class LinkedNodes implements AutoCloseable {
             if (present != null) {
                 present.request(from, shard, epoch, delivery);
             }
-            return Admission.ACCEPTED;
+            return admit(delivery);
+        }
+
+        @Override
+        public Admission admit(RequestDelivery delivery) {
+            return fullEntities.contains(delivery.entityId()) ? Admission.ENTITY_FULL : Admission.ACCEPTED;
+        }
+
+        @Override
+        public boolean supportsBackPressure(NodeId node) {
+            return !isOtherOfFirstRelease;
         }
 
         @Override

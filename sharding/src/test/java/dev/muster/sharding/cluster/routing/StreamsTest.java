@@ -20,6 +20,7 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -53,6 +54,8 @@ import org.junit.jupiter.api.Timeout;
 @Tag("real-time")
 class StreamsTest {
     private static final Duration LONG = Duration.ofMinutes(10);
+    /** One window, and the message that was already encoded and waiting for credit. */
+    private static final int MAX_SENT_BEFORE_PAUSE = 1024 + 1;
 
     /** Always released after each test, so that no inbound stream thread stays blocked. */
     private final CountDownLatch stalled = new CountDownLatch(1);
@@ -472,9 +475,84 @@ class StreamsTest {
         left.stop();
         stalled.countDown();
         await(() -> right.tallies.incompleteBytes.sum() > 0);
+        await(() -> MemoryBudget.of(right.system).usedBytes() > 0);
         right.transport.onNodeRemoved(gone);
 
         await(() -> right.tallies.incompleteBytes.sum() == 0);
+        await(() -> MemoryBudget.of(right.system).usedBytes() == 0);
+    }
+
+    @Test
+    void tells_to_a_full_entity_wait_at_the_sender_until_it_has_room() {
+        Queue<Long> arrived = floodFullEntity(5_000);
+        PendingAsk<Long> quiet = left.ask(idBeside("a"), LONG);
+
+        left.streamsTo(right).offer(1, 1, asking(quiet, 7));
+
+        assertThat(quiet).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(7L);
+        assertThat(arrived).hasSizeLessThanOrEqualTo(MAX_SENT_BEFORE_PAUSE);
+        assertThat(right.tallies.senderPauses.sum()).isEqualTo(1);
+        right.fullEntities.clear();
+        await(() -> arrived.size() == 5_000);
+        assertThat(List.copyOf(arrived))
+                .isEqualTo(LongStream.range(0, 5_000).boxed().toList());
+        await(() -> MemoryBudget.of(left.system).usedBytes() == 0);
+    }
+
+    @Test
+    void a_sender_of_an_earlier_release_is_delayed_but_not_starved() {
+        right.isOtherOfFirstRelease = true;
+        long startNanos = System.nanoTime();
+
+        Queue<Long> arrived = floodFullEntity(1_100);
+        await(() -> arrived.size() == 1_100);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
+    }
+
+    @Test
+    void removing_a_node_releases_the_paused_tells() {
+        floodFullEntity(5_000);
+        PendingAsk<Long> quiet = left.ask(idBeside("a"), LONG);
+        left.streamsTo(right).offer(1, 1, asking(quiet, 7));
+        assertThat(quiet).succeedsWithin(1, TimeUnit.MINUTES);
+        assertThat(MemoryBudget.of(left.system).usedBytes()).isPositive();
+
+        left.transport.onNodeRemoved(right.id());
+
+        await(() -> MemoryBudget.of(left.system).usedBytes() == 0);
+        assertThat(left.tallies.unsentRequests.sum()).isGreaterThanOrEqualTo(5_000 - MAX_SENT_BEFORE_PAUSE);
+    }
+
+    @Test
+    void an_ask_that_has_ended_in_the_queue_is_not_sent() {
+        Queue<Long> arrived = floodFullEntity(2_000);
+        PendingAsk<Long> expired = left.ask("a", LONG);
+        PendingAsk<Long> waiting = left.ask("a", LONG);
+        left.streamsTo(right).offer(1, 1, asking(expired, -1));
+        left.streamsTo(right).offer(1, 1, asking(waiting, -2));
+
+        expired.expire();
+        right.fullEntities.clear();
+
+        assertThat(waiting).succeedsWithin(1, TimeUnit.MINUTES);
+        assertThat(arrived).contains(-2L).doesNotContain(-1L);
+    }
+
+    /** Sends tells to the entity "a", which has no room. Returns what arrives there. All asks are answered. */
+    private Queue<Long> floodFullEntity(int tells) {
+        Queue<Long> arrived = new ConcurrentLinkedQueue<>();
+        right.fullEntities.add("a");
+        right.takes(Taking.each((by, delivery) -> {
+            if (delivery.entityId().equals("a")) {
+                arrived.add(by);
+            }
+            delivery.replyTo().reply(Counter.Add.class, by);
+        }));
+        LongStream.range(0, tells)
+                .forEach(by -> assertThat(left.streamsTo(right).offer(1, 1, tell("a", by)))
+                        .isTrue());
+        return arrived;
     }
 
     /**

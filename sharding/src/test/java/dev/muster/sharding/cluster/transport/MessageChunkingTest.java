@@ -100,7 +100,7 @@ class MessageChunkingTest {
         /** The number of the last flush marker that arrived, by shard. */
         private final Map<Integer, Integer> flushed = new TreeMap<>();
 
-        private SendSequencer order = new SendSequencer(MessageChunkingTest::isLarge);
+        private SendSequencer order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
         private int largeFrom;
         private StreamPosition sent = StreamPosition.START;
         private ReceiveWindow window = new ReceiveWindow(StreamPosition.START, 0);
@@ -214,7 +214,7 @@ class MessageChunkingTest {
             network.clear();
             queue.clear();
             delivered.clear();
-            order = new SendSequencer(MessageChunkingTest::isLarge);
+            order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
             largeFrom = 0;
             sent = StreamPosition.START;
             window = new ReceiveWindow(StreamPosition.START, 0);

@@ -1,0 +1,79 @@
+package dev.muster.sharding.cluster.transport;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Decides which tells of one sender are paused. A pause begins with a tell that was queued without room, and it ends
+ * only when there is room again, never after a fixed time. The sender can be at most one window ahead of the credit
+ * that announces the pause, so the excess stays bounded however slow the entity is.
+ *
+ * <p>Not thread safe; it is confined to an inbound stream.
+ */
+@Pure
+final class PauseTracker {
+    private final Function<RequestDelivery, Admission> admit;
+    private final Predicate<MemoryUse> hasRoom;
+    /** A sample tell for each entity that is full. */
+    private final Map<EntityKey, RequestDelivery> fullEntities = new LinkedHashMap<>();
+    /** A sample tell for each part of the budget that is full. */
+    private final Map<MemoryUse, RequestDelivery> fullUses = new EnumMap<>(MemoryUse.class);
+
+    private Pauses pauses = Pauses.NONE;
+    private boolean isStale;
+
+    /**
+     * Creates a tracker without pauses.
+     *
+     * @param admit checks a tell against the current state of its entity
+     * @param hasRoom checks the budget itself. A sample is not enough for that, because it has activated its entity.
+     */
+    PauseTracker(Function<RequestDelivery, Admission> admit, Predicate<MemoryUse> hasRoom) {
+        this.admit = admit;
+        this.hasRoom = hasRoom;
+    }
+
+    /** Records a tell that was queued without room. Returns whether this begins a pause. */
+    boolean onExcessTell(RequestDelivery tell, Admission admission) {
+        boolean isNew = switch (admission) {
+            case ENTITY_FULL -> fullEntities.put(EntityKey.of(tell), sampleOf(tell)) == null;
+            case QUEUES_FULL -> fullUses.put(MemoryUse.QUEUED, sampleOf(tell)) == null;
+            case ACTIVATIONS_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
+            case ACCEPTED, TOO_LATE -> false;
+        };
+        isStale |= isNew;
+        return isNew;
+    }
+
+    /** Ends the pauses for which there is room again. */
+    void review() {
+        isStale |= fullEntities.values().removeIf(sample -> admit.apply(sample) == Admission.ACCEPTED);
+        isStale |= fullUses.entrySet().removeIf(full -> hasRoom.test(full.getKey()) && nodeAdmits(full.getValue()));
+    }
+
+    Pauses pauses() {
+        if (isStale) {
+            isStale = false;
+            pauses = fullUses.isEmpty() ? Pauses.of(fullEntities.keySet()) : Pauses.ALL_TELLS;
+        }
+        return pauses;
+    }
+
+    private boolean nodeAdmits(RequestDelivery sample) {
+        Admission admission = admit.apply(sample);
+        return admission != Admission.QUEUES_FULL && admission != Admission.ACTIVATIONS_FULL;
+    }
+
+    /** Drops the payload, which would stay in memory and might be too large to ever fit. */
+    private static RequestDelivery sampleOf(RequestDelivery tell) {
+        return new RequestDelivery(tell.entityType(), tell.entityId(), SettlementQueryKey.NO_REQUEST, tell.replyTo());
+    }
+}
