@@ -139,13 +139,18 @@ public final class OutboundStream implements Runnable {
         if (request.delivery().replyTo().isOneWay()) {
             receiver.requireWithinSizeLimit(request);
         }
-        if (!unsent.hasRoomForRequest(request.delivery(), pauses)) {
+        if (!unsent.hasRoomForRequest(request.delivery(), pauses) || isPausedDuringShutdown(request.delivery())) {
             transport.counters().streamOverflows.increment();
             transport.budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
         enqueue(request);
         return true;
+    }
+
+    /** A node that shuts down sends its tells despite any pause, so it must not accept more for a full entity. */
+    private boolean isPausedDuringShutdown(RequestDelivery delivery) {
+        return transport.isShuttingDown() && delivery.replyTo().isOneWay() && pauses.covers(EntityKey.of(delivery));
     }
 
     /**
@@ -295,7 +300,7 @@ public final class OutboundStream implements Runnable {
             hasNewCredit = false;
         }
         StreamPosition position = acknowledged; // Read first, so that the pauses are at least as recent.
-        sequencer.setPauses(pauses);
+        sequencer.setPauses(transport.isShuttingDown() ? Pauses.NONE : pauses);
         window.onCredit(position);
         return position;
     }

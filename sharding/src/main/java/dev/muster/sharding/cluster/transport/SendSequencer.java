@@ -33,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A lane that was paused is <em>throttled</em> until it is empty. Throttled lanes resume in rounds, as in TCP's slow
  * start: together they may send an allowance, which doubles with each round that the receiver has acknowledged. A marker
- * exempts the earlier items of its shard from all this, because a hand-off must not wait for a slow entity. {@link
- * StreamItem.Leaving} exempts all earlier items, which would otherwise be lost with this node.
+ * exempts the earlier items of its shard from all this, because a hand-off must not wait for a slow entity.
  *
  * <p>Not thread safe; it is confined to an outbound stream.
  */
@@ -265,9 +264,6 @@ final class SendSequencer {
     private boolean parkIfBlocked(StreamItem item) {
         if (item instanceof StreamItem.Marker marker) {
             return parkMarkerIfBlocked(marker);
-        } else if (item instanceof StreamItem.Leaving) {
-            lanes.values().forEach(this::exempt);
-            return false;
         }
         boolean needsChunking = isLarge.test(item);
         if (lanes.isEmpty() && !needsChunking && pauses.isEmpty()) {

@@ -11,14 +11,17 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.remote.AddressUidExtension;
@@ -57,6 +60,7 @@ public final class StreamTransport implements Extension {
      */
     private volatile Set<NodeId> removedNodes = Set.of();
 
+    private volatile boolean isShuttingDown;
     private volatile @Nullable TransportHandler handler;
     private volatile List<ActorRef> inboundStreams = List.of();
 
@@ -74,6 +78,10 @@ public final class StreamTransport implements Extension {
         this.replyExecutor = EntityThreads.of(system).executor();
         this.creditActor = CreditActor.start(system, this);
         system.scheduler().scheduleWithFixedDelay(TICK_INTERVAL, TICK_INTERVAL, this::tick, executor);
+        CoordinatedShutdown.get(system).addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-paused-tells", () -> {
+            sendPausedTells();
+            return CompletableFuture.completedFuture(Done.done());
+        });
     }
 
     /** Returns the transport of an actor system, which must have a remote address. */
@@ -116,6 +124,16 @@ public final class StreamTransport implements Extension {
             nodeStreams.close();
         }
         inboundStreams.forEach(stream -> stream.tell(new InboundStreamActor.NodeRemoved(node), ActorRef.noSender()));
+    }
+
+    /** Ignores all pauses from now on, because the paused tells would be lost with this node. */
+    public void sendPausedTells() {
+        isShuttingDown = true;
+        tick();
+    }
+
+    boolean isShuttingDown() {
+        return isShuttingDown;
     }
 
     boolean isRemoved(NodeId node) {

@@ -500,6 +500,17 @@ class StreamsTest {
     }
 
     @Test
+    void a_node_that_shuts_down_sends_its_paused_tells_and_refuses_further_ones() {
+        Queue<Long> arrived = floodFullEntity(5_000);
+
+        left.transport.sendPausedTells();
+
+        await(() -> arrived.size() == 5_000);
+        assertThat(left.streamsTo(right).offer(1, 1, tell("a", 1))).isFalse();
+        assertThat(left.streamsTo(right).offer(1, 1, tell(idBeside("a"), 1))).isTrue();
+    }
+
+    @Test
     void a_sender_of_an_earlier_release_is_delayed_but_not_starved() {
         right.isOtherOfFirstRelease = true;
         long startNanos = System.nanoTime();

@@ -86,16 +86,6 @@ class PausedTellsTest {
     }
 
     @Test
-    void a_leaving_node_sends_its_paused_tells() {
-        StreamItem paused = tell("slow", 1);
-        sequencer.setPauses(SLOW_PAUSED);
-
-        enqueue(paused, StreamItem.Leaving.INSTANCE);
-
-        assertThat(send()).containsExactlyInAnyOrder(paused, StreamItem.Leaving.INSTANCE);
-    }
-
-    @Test
     void a_pause_stops_the_large_tells_that_have_not_been_started() {
         StreamItem started = tell("a", LARGE);
         enqueue(started, tell("a", LARGE), tell("b", LARGE));
