@@ -184,10 +184,10 @@ class RecoveryStepsTest {
         final List<Long> deletedTo = new CopyOnWriteArrayList<>();
         final CompletableFuture<Boolean> saved = new CompletableFuture<>();
         volatile boolean isClosed;
-        private final LongStream sequenceNrs;
+        private final long[] sequenceNrs;
 
         ScriptedSession(LongStream sequenceNrs) {
-            this.sequenceNrs = sequenceNrs;
+            this.sequenceNrs = sequenceNrs.toArray();
         }
 
         @Override
@@ -206,13 +206,14 @@ class RecoveryStepsTest {
         }
 
         @Override
-        public CompletableFuture<Long> acquireFenceAndReplay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
-            long highest = 0;
-            for (long sequenceNr : sequenceNrs.toArray()) {
-                consumer.accept(new JournalEntry(sequenceNr, storedEvent, 0, "writer"));
-                highest = sequenceNr;
-            }
-            return CompletableFuture.completedFuture(highest);
+        public CompletableFuture<Long> acquireFenceAndReplay(
+                long fromSequenceNr, long maxEntries, Consumer<JournalEntry> consumer) {
+            LongStream.of(sequenceNrs)
+                    .filter(sequenceNr -> sequenceNr >= fromSequenceNr)
+                    .limit(maxEntries)
+                    .forEach(sequenceNr -> consumer.accept(new JournalEntry(sequenceNr, storedEvent, 0, "writer")));
+            return CompletableFuture.completedFuture(
+                    LongStream.of(sequenceNrs).max().orElse(0));
         }
 
         @Override

@@ -40,11 +40,12 @@ public interface Journal {
     CompletableFuture<?> replay(
             long fromSequenceNr, long toSequenceNr, long maxEntries, Consumer<JournalEntry> consumer);
 
-    /** Acquires the fence, replays to the end, and returns the highest sequence number ever used. */
-    default CompletableFuture<Long> acquireFenceAndReplay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
+    /** Acquires the fence, replays up to a number of entries, and returns the highest sequence number ever used. */
+    default CompletableFuture<Long> acquireFenceAndReplay(
+            long fromSequenceNr, long maxEntries, Consumer<JournalEntry> consumer) {
         return acquireFence(fromSequenceNr)
-                .thenCompose(highest -> replay(fromSequenceNr, highest, Long.MAX_VALUE, consumer)
-                        .thenApply(replayed -> highest));
+                .thenCompose(highest ->
+                        replay(fromSequenceNr, highest, maxEntries, consumer).thenApply(replayed -> highest));
     }
 
     /**

@@ -10,7 +10,9 @@ import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -26,13 +28,15 @@ import org.apache.pekko.serialization.Serialization;
 final class EventTable {
     /**
      * A recursive query that follows an entity's events backward through their {@code previous} links. It starts at the
-     * last event and stops at the first whose sequence number is at most {@code ?2}, or at a deletion marker
-     * (tombstone).
+     * event with the ordinal {@code ?3}, or at the last event if there is no such event. It stops at the first whose
+     * sequence number is at most {@code ?2}, or at a deletion marker (tombstone).
      */
     private static final String WITH_CHAIN = """
             WITH RECURSIVE chain (ordinal, previous, sequence_nr, is_kept) AS (
                 SELECT ordinal, previous, sequence_nr, payload IS NOT NULL FROM event
-                WHERE ordinal = (SELECT last_ordinal FROM entity WHERE persistence_id = ?1)
+                WHERE ordinal = coalesce(
+                    (SELECT ordinal FROM event WHERE ordinal = ?3 AND payload IS NOT NULL),
+                    (SELECT last_ordinal FROM entity WHERE persistence_id = ?1))
                 UNION ALL
                 SELECT event.ordinal, event.previous, event.sequence_nr, event.payload IS NOT NULL
                 FROM chain CROSS JOIN event ON event.ordinal = chain.previous
@@ -54,6 +58,8 @@ final class EventTable {
 
     /** How many events one transaction deletes. The limit exists because the transaction blocks all other writers. */
     private static final int DELETE_BATCH_SIZE = 1000;
+
+    private static final long WAYPOINT_SPACING = 2048;
 
     /** A fence epoch together with the entity's highest sequence number at that time. */
     record EventFence(long epoch, long highestSequenceNr) {
@@ -116,7 +122,7 @@ final class EventTable {
      */
     static long findLastOrdinalUpTo(JournalConnection db, String persistenceId, long toSequenceNr) throws SQLException {
         return db.queryLong(
-                WITH_CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr);
+                WITH_CHAIN + "SELECT ordinal FROM chain WHERE sequence_nr <= ?2", persistenceId, toSequenceNr, 0L);
     }
 
     /**
@@ -195,18 +201,44 @@ final class EventTable {
     /**
      * Passes the events in a range to a consumer, in order.
      *
+     * @param startOrdinal a {@linkplain #findWaypoints waypoint} at or after the end of the range, or 0
      * @throws OutdatedSnapshotException if some of them were deleted in favor of a newer snapshot
      */
     static void replay(
-            JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
+            JournalConnection db,
+            Serialization serialization,
+            ReplayRange range,
+            long startOrdinal,
+            Consumer<PersistentRepr> consumer)
             throws SQLException {
-        requireNewestSnapshot(db, range);
-        replaySkippingDeleted(db, serialization, range, consumer);
+        requireNewestSnapshot(db, range, startOrdinal);
+        replaySkippingDeleted(db, serialization, range, startOrdinal, consumer);
+    }
+
+    /** Returns the ordinals of evenly spaced events from a sequence number on, by their sequence numbers. */
+    static NavigableMap<Long, Long> findWaypoints(JournalConnection db, String persistenceId, long fromSequenceNr)
+            throws SQLException {
+        NavigableMap<Long, Long> waypoints = new TreeMap<>();
+        try (ResultSet rows = db.query(
+                WITH_CHAIN + "SELECT sequence_nr, ordinal FROM chain WHERE is_kept AND sequence_nr % ?4 = 0",
+                persistenceId,
+                fromSequenceNr,
+                0L,
+                WAYPOINT_SPACING)) {
+            while (rows.next()) {
+                waypoints.put(rows.getLong(1), rows.getLong(2));
+            }
+        }
+        return waypoints;
     }
 
     /** Passes the events in a range to a consumer, in order, silently skipping deleted ones. */
     static void replaySkippingDeleted(
-            JournalConnection db, Serialization serialization, ReplayRange range, Consumer<PersistentRepr> consumer)
+            JournalConnection db,
+            Serialization serialization,
+            ReplayRange range,
+            long startOrdinal,
+            Consumer<PersistentRepr> consumer)
             throws SQLException {
         try (ResultSet rows = db.query(
                 // The LIMIT stops SQLite from optimizing away the inner query's ORDER BY, on which the outer query
@@ -214,10 +246,11 @@ final class EventTable {
                 WITH_CHAIN + """
                 SELECT event.sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id, serializer_manifest, payload,
                     metadata_serializer_id, metadata_manifest, metadata
-                FROM (SELECT ordinal FROM chain WHERE is_kept AND sequence_nr BETWEEN ?2 AND ?3 ORDER BY ordinal LIMIT ?4)
+                FROM (SELECT ordinal FROM chain WHERE is_kept AND sequence_nr BETWEEN ?2 AND ?4 ORDER BY ordinal LIMIT ?5)
                     CROSS JOIN event USING (ordinal)""",
                 range.persistenceId(),
                 range.fromSequenceNr(),
+                startOrdinal,
                 range.toSequenceNr(),
                 range.maxEvents())) {
             while (rows.next()) {
@@ -230,16 +263,18 @@ final class EventTable {
      * Fails if events that the replay needs were deleted in favor of a newer snapshot than the one the entity loaded.
      * It searches for deleted events only if such a snapshot exists, which is rare.
      */
-    private static void requireNewestSnapshot(JournalConnection db, ReplayRange range) throws SQLException {
+    private static void requireNewestSnapshot(JournalConnection db, ReplayRange range, long startOrdinal)
+            throws SQLException {
         long snapshot = db.queryLong(
                 "SELECT max(sequence_nr) FROM snapshot WHERE persistence_id = ? AND sequence_nr >= ?",
                 range.persistenceId(),
                 range.fromSequenceNr());
         if (snapshot > 0) {
             long deletedTo = db.queryLong(
-                    WITH_CHAIN + "SELECT sequence_nr FROM chain WHERE NOT is_kept AND sequence_nr BETWEEN ?2 AND ?3",
+                    WITH_CHAIN + "SELECT sequence_nr FROM chain WHERE NOT is_kept AND sequence_nr BETWEEN ?2 AND ?4",
                     range.persistenceId(),
                     range.fromSequenceNr(),
+                    startOrdinal,
                     snapshot);
             if (deletedTo > 0) {
                 throw new OutdatedSnapshotException(range.persistenceId(), range.fromSequenceNr(), deletedTo);

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
+import org.jspecify.annotations.Nullable;
 
 /** The events of one persistence id in SQLite. Each write checks the fence in the transaction that stores it. */
 final class SqliteEntityJournal implements EntityJournal {
@@ -18,6 +19,8 @@ final class SqliteEntityJournal implements EntityJournal {
 
     /** Written only while holding this object's lock. */
     private volatile EventFence fence = EventFence.NONE;
+
+    private volatile @Nullable ResumableReplay unfinishedReplay;
 
     SqliteEntityJournal(OpenJournalFile file, Serialization serialization, String persistenceId) {
         this.file = file;
@@ -44,14 +47,19 @@ final class SqliteEntityJournal implements EntityJournal {
             long fromSequenceNr, long toSequenceNr, long maxEvents, Consumer<PersistentRepr> consumer) {
         EventTable.ReplayRange range =
                 new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, maxEvents);
-        return file.read(db -> {
-            EventTable.replay(db, serialization, range, consumer);
-            return true;
+        ResumableReplay unfinished = unfinishedReplay;
+        ResumableReplay replay = unfinished == null ? new ResumableReplay(serialization) : unfinished;
+        return file.read(db -> replay.read(db, range, consumer)).thenAccept(outcome -> {
+            unfinishedReplay = outcome.hasReachedEnd() ? null : replay;
+            if (outcome.interruption() != null) {
+                throw outcome.interruption();
+            }
         });
     }
 
     @Override
     public CompletableFuture<?> append(List<SerializedEvent> events) {
+        unfinishedReplay = null;
         EventFence held = fence;
         return file.write(db -> {
                     EventTable.insert(db, persistenceId, held, events);

@@ -99,7 +99,7 @@ public final class SqliteStoreReader extends StoreReader {
         EventTable.ReplayRange range =
                 new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, Long.MAX_VALUE);
         await(store.read(db -> {
-            EventTable.replaySkippingDeleted(db, serialization, range, withDeadline(consumer));
+            EventTable.replaySkippingDeleted(db, serialization, range, 0, withDeadline(consumer));
             return true;
         }));
     }

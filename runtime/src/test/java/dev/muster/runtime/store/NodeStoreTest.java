@@ -14,10 +14,13 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
@@ -120,15 +123,54 @@ class NodeStoreTest {
                 + "muster.persistence.sqlite.snapshot.snapshot-is-optional = " + usesPlugins);
         storeEvent("a");
         JournalSession first = loaded("a");
-        CompletableFuture<Boolean> applied = new CompletableFuture<>();
 
         CompletableFuture<?> second = open("b").loadSnapshots("b", "b2");
-        first.replay(1, entry -> {}, applied).join();
+        first.read(1, Long.MAX_VALUE, entry -> {}).join();
         first.append(2, List.of("a round trip to the store")).join();
 
         assertThat(second).isNotDone();
-        applied.complete(true);
+        first.endRecovery();
         assertThat(second).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void reads_that_continue_each_other_return_every_event_once() {
+        start("");
+        JournalSession session = loadedWithEvents("a", 7000);
+        List<Object> replayed = new ArrayList<>();
+
+        for (int from = 1; from <= 7000; from += 1500) {
+            session.read(from, 1500, entry -> replayed.add(entry.payload())).join();
+        }
+
+        assertThat(replayed).isEqualTo(numberedEvents(7000));
+    }
+
+    @Test
+    void a_later_read_fails_if_a_new_owner_has_replaced_its_events_with_a_snapshot() {
+        start("");
+        JournalSession former = loadedWithEvents("a", 7000);
+        former.read(1, 10, entry -> {}).join();
+        former.read(11, 10, entry -> {}).join();
+        JournalSession owner = loaded("a");
+        owner.saveSnapshot(new SnapshotMetadata("a", 5000, 0), "state").join();
+        owner.deleteTo(5000).join();
+
+        assertThat(former.read(21, 10, entry -> {}))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withCauseInstanceOf(NoSuchElementException.class);
+    }
+
+    private JournalSession loadedWithEvents(String id, int count) {
+        JournalSession writer = loaded(id);
+        writer.append(1, numberedEvents(count)).join();
+        writer.close();
+        return loaded(id);
+    }
+
+    private static List<String> numberedEvents(int count) {
+        return IntStream.rangeClosed(1, count).mapToObj(String::valueOf).toList();
     }
 
     @Test

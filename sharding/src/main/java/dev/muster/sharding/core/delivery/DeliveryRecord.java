@@ -12,6 +12,8 @@ import java.util.List;
 public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies, List<DeliveryEntry> entries) {
     public static final DeliveryRecord EMPTY = new DeliveryRecord(0, List.of(), List.of());
 
+    private static final int ENTRY_OVERHEAD_BYTES = 200;
+
     public DeliveryRecord {
         replies = List.copyOf(replies);
         entries = List.copyOf(entries);
@@ -19,6 +21,29 @@ public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies
 
     public static DeliveryRecord ofReply(StoredReply storedReply) {
         return new DeliveryRecord(0, List.of(storedReply), List.of());
+    }
+
+    /** Returns roughly how much heap the record takes. */
+    public long estimatedBytes() {
+        long bytes = 0;
+        for (StoredReply reply : replies) {
+            bytes += reply.estimatedBytes();
+        }
+        for (DeliveryEntry entry : entries) {
+            bytes += ENTRY_OVERHEAD_BYTES + payloadBytesOf(entry);
+        }
+        return bytes;
+    }
+
+    private static long payloadBytesOf(DeliveryEntry entry) {
+        if (entry instanceof DeliveryEntry.OutgoingMessage outgoing) {
+            return outgoing.message().cbor().size();
+        } else if (entry instanceof DeliveryEntry.HandledMessage handled) {
+            return handled.answer().value().size();
+        } else if (entry instanceof DeliveryEntry.Reminder reminder) {
+            return reminder.request().cbor().size();
+        }
+        return 0;
     }
 
     public boolean isEmpty() {

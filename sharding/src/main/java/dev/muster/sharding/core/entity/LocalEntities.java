@@ -122,7 +122,7 @@ public final class LocalEntities {
 
     /** Creates the storage for a new instance of an entity. */
     EntityStorage openStorage(EntityStorage.Client entity) {
-        return storage.open(entity, system);
+        return storage.open(entity, system, budget);
     }
 
     Executor executor() {

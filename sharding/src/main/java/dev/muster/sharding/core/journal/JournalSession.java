@@ -21,8 +21,8 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import org.slf4j.Logger;
 
 /**
- * One writer's access to a journal and its snapshots. A recovery loads the snapshots and then calls {@link #replay},
- * once each. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward
+ * One writer's access to a journal and its snapshots. A recovery loads the snapshots and then calls {@link #replay}
+ * once, or {@link #read} for each page. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward
  * the limit on concurrent recoveries until its replay has ended or the session is closed.
  *
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
@@ -80,17 +80,27 @@ public final class JournalSession {
      * The consumer may throw {@link CancellationException} to end the replay early. Fails with a
      * {@link NoSuchElementException} if some of the entries were deleted in favor of a snapshot that was not loaded.
      */
+    @SuppressWarnings("FutureReturnValueIgnored") // The replay carries the outcome.
     public CompletableFuture<Long> replay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
-        return replay(fromSequenceNr, consumer, DONE);
+        CompletableFuture<Long> replay = read(fromSequenceNr, Long.MAX_VALUE, consumer);
+        replay.whenComplete((highest, failure) -> endRecovery());
+        return replay;
+    }
+
+    /** Returns whether each {@link #read} acquires the fence anew. Valid once the snapshots have been loaded. */
+    public boolean acquiresFenceWithEachRead() {
+        return fencedAtNr == NOT_FENCED;
+    }
+
+    public ReplayMemory replayMemory() {
+        return system.replayMemory();
     }
 
     /**
-     * Replays to a consumer that buffers the entries. The recovery counts as in progress until {@code applied}
-     * completes.
+     * Like {@link #replay}, but stops after a number of entries, and may be repeated. The recovery counts as in progress
+     * until {@link #endRecovery} is called.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The replay carries the outcome.
-    public CompletableFuture<Long> replay(
-            long fromSequenceNr, Consumer<JournalEntry> consumer, CompletableFuture<?> applied) {
+    public CompletableFuture<Long> read(long fromSequenceNr, long maxEntries, Consumer<JournalEntry> consumer) {
         long highest = fencedAtNr;
         if (highest != NOT_FENCED && fromSequenceNr > highest) {
             endRecovery();
@@ -101,14 +111,12 @@ public final class JournalSession {
             hasProgressed.lazySet(true);
             consumer.accept(entry);
         };
-        CompletableFuture<Long> replay = system.limitSilence(
+        return system.limitSilence(
                 highest == NOT_FENCED
-                        ? journal.acquireFenceAndReplay(fromSequenceNr, watched)
-                        : journal.replay(fromSequenceNr, highest, Long.MAX_VALUE, watched)
+                        ? journal.acquireFenceAndReplay(fromSequenceNr, maxEntries, watched)
+                        : journal.replay(fromSequenceNr, highest, maxEntries, watched)
                                 .thenApply(replayed -> highest),
                 hasProgressed);
-        replay.thenCompose(replayed -> applied).whenComplete((done, failure) -> endRecovery());
-        return replay;
     }
 
     /**
@@ -198,7 +206,8 @@ public final class JournalSession {
                 });
     }
 
-    private void endRecovery() {
+    /** Lets the next recovery start. Idempotent. */
+    public void endRecovery() {
         recoveryEnded.complete(true);
         recoveryEnded = DONE;
     }

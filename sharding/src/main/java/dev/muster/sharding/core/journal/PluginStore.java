@@ -186,8 +186,9 @@ public final class PluginStore implements Store {
         }
 
         @Override
-        public CompletableFuture<Long> acquireFenceAndReplay(long fromSequenceNr, Consumer<JournalEntry> consumer) {
-            return replay(fromSequenceNr, Long.MAX_VALUE, Long.MAX_VALUE, consumer);
+        public CompletableFuture<Long> acquireFenceAndReplay(
+                long fromSequenceNr, long maxEntries, Consumer<JournalEntry> consumer) {
+            return replay(fromSequenceNr, Long.MAX_VALUE, maxEntries, consumer);
         }
 
         @Override

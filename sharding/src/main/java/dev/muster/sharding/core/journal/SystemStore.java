@@ -28,6 +28,7 @@ public final class SystemStore implements Extension {
     private final Platform platform;
     private final RecoveryLimiter entityLimiter;
     private final RecoveryLimiter bookkeepingLimiter;
+    private final ReplayMemory replayMemory = new ReplayMemory();
 
     /**
      * Creates the access to a store.
@@ -98,6 +99,10 @@ public final class SystemStore implements Extension {
 
     RecoveryLimiter limiter(boolean isBookkeeping) {
         return isBookkeeping ? bookkeepingLimiter : entityLimiter;
+    }
+
+    ReplayMemory replayMemory() {
+        return replayMemory;
     }
 
     boolean isSnapshotOptional() {

@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  *
  * <p>Not thread safe; see {@link EventStorage}.
  */
-final class EventRecovery {
+final class EventRecovery implements PagedReplay.Listener {
     private static final Logger LOG = OneLineLogger.of(EventRecovery.class);
     /**
      * A replay of this many events counts as long and must wait for the {@link RebuildLimiter}. It is also the minimum
@@ -58,10 +58,7 @@ final class EventRecovery {
     private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
 
     /** The replay of the current attempt, or null if it has not started. */
-    private @Nullable ReplayBuffer replay;
-
-    /** What to do once all entries have been applied. Null until the journal has finished the replay. */
-    private @Nullable Runnable afterReplay;
+    private @Nullable PagedReplay replay;
 
     /** The state before any event. It is captured just before the first snapshot or event is applied. */
     private @Nullable Object initialState;
@@ -185,41 +182,21 @@ final class EventRecovery {
     }
 
     private void startReplay() {
-        ReplayBuffer buffer = new ReplayBuffer(this::applyLater);
-        replay = buffer;
-        storage.whenComplete(
-                storage.session().replay(Math.max(replayedTo, erasedUpTo) + 1, buffer, buffer.whenCanceled()),
-                highest -> onReplayEnded(buffer, () -> complete(highest)),
-                cause -> onReplayEnded(buffer, () -> onReplayFailed(cause)));
+        replay = new PagedReplay(
+                storage.session(),
+                storage.budget(),
+                Math.max(replayedTo, erasedUpTo) + 1,
+                step -> storage.runLater(() -> runContained(step)),
+                this);
+        replay.start();
     }
 
-    private void onReplayEnded(ReplayBuffer buffer, Runnable next) {
-        if (buffer == replay) {
-            afterReplay = next;
-            runContained(() -> applyPortion(buffer));
-        }
-    }
-
-    /** Thread safe. */
-    private void applyLater(ReplayBuffer buffer) {
-        storage.runLater(() -> runContained(() -> applyPortion(buffer)));
-    }
-
-    private void applyPortion(ReplayBuffer buffer) {
-        for (JournalEntry entry : buffer.takePortion()) {
-            if (buffer != replay) {
-                break;
-            }
-            if (!(entry.payload() instanceof Envelope stored)) {
-                recordForeignItem("event", entry.sequenceNr(), entry.payload());
-            } else if (tryContinueAfter(entry.sequenceNr() - 1)) {
-                apply(stored, entry.sequenceNr());
-            }
-        }
-        if (!buffer.isEmpty()) {
-            applyLater(buffer);
-        } else if (buffer == replay && afterReplay != null) {
-            afterReplay.run();
+    @Override
+    public void onEntry(JournalEntry entry) {
+        if (!(entry.payload() instanceof Envelope stored)) {
+            recordForeignItem("event", entry.sequenceNr(), entry.payload());
+        } else if (tryContinueAfter(entry.sequenceNr() - 1)) {
+            apply(stored, entry.sequenceNr());
         }
     }
 
@@ -264,7 +241,8 @@ final class EventRecovery {
         return true;
     }
 
-    private void complete(long highestSequenceNr) {
+    @Override
+    public void onCompleted(long highestSequenceNr) {
         long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
         if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem()) {
             if (foreignItem != null) {
@@ -282,7 +260,8 @@ final class EventRecovery {
     }
 
     /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */
-    private void onReplayFailed(Throwable cause) {
+    @Override
+    public void onFailed(Throwable cause) {
         if (cause instanceof DeletedEntriesException deleted
                 && EntityGenerations.hasGenerationEnded(Math.max(replayedTo, erasedUpTo), deleted.deletedTo())) {
             erasedUpTo = deleted.deletedTo(); // The journal cannot tell an erasure from a loss of needed events.
@@ -295,10 +274,9 @@ final class EventRecovery {
 
     private void cancelReplay() {
         if (replay != null) {
-            replay.cancel();
+            replay.close();
         }
         replay = null;
-        afterReplay = null;
     }
 
     /** Runs a step unless the recovery has ended. Upcasts and {@code apply} are user code, and may throw anything. */

@@ -10,6 +10,7 @@ import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -31,6 +32,7 @@ final class EventStorage implements EntityStorage {
     private final Client entity;
     private final TypeStorage type;
     private final SystemStore store;
+    private final MemoryBudget budget;
     private final SnapshotWriter snapshots = new SnapshotWriter(this);
 
     /** Null until recovery starts. Each attempt to recover has its own. */
@@ -47,10 +49,11 @@ final class EventStorage implements EntityStorage {
 
     private @Nullable UnreadableData unreadableData;
 
-    EventStorage(Client entity, TypeStorage type, SystemStore store) {
+    EventStorage(Client entity, TypeStorage type, SystemStore store, MemoryBudget budget) {
         this.entity = entity;
         this.type = type;
         this.store = store;
+        this.budget = budget;
     }
 
     @Override
@@ -160,6 +163,10 @@ final class EventStorage implements EntityStorage {
         return type;
     }
 
+    MemoryBudget budget() {
+        return budget;
+    }
+
     SnapshotWriter snapshots() {
         return snapshots;
     }
@@ -240,7 +247,7 @@ final class EventStorage implements EntityStorage {
         }
     }
 
-    private static Throwable unwrap(Throwable failure) {
+    static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }

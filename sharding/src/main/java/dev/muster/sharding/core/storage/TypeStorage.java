@@ -8,6 +8,7 @@ import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.util.List;
 import java.util.function.Consumer;
@@ -24,9 +25,9 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 public record TypeStorage(
         TypeProtocol protocol, RolloutGuard rollout, SnapshotSettings snapshots, RebuildLimiter rebuildLimiter) {
     /** Creates the storage for one entity instance. */
-    public EntityStorage open(EntityStorage.Client entity, ActorSystem system) {
+    public EntityStorage open(EntityStorage.Client entity, ActorSystem system, MemoryBudget budget) {
         if (protocol.isEventSourced()) {
-            return new EventStorage(entity, this, SystemStore.of(system));
+            return new EventStorage(entity, this, SystemStore.of(system), budget);
         }
         return protocol.isDurable()
                 ? new StateStorage(entity, this, SystemStore.of(system).requireStates(), Platform.of(system))

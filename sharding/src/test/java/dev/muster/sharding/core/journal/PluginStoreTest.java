@@ -67,7 +67,7 @@ class PluginStoreTest {
         SystemStore.of(SYSTEM)
                 .store()
                 .openJournal("list")
-                .acquireFenceAndReplay(1, entry -> stored.add(entry.payload()))
+                .acquireFenceAndReplay(1, Long.MAX_VALUE, entry -> stored.add(entry.payload()))
                 .join();
 
         assertThat(stored).containsExactly("a", "b", "c");
