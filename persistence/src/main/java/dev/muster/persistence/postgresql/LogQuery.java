@@ -19,6 +19,9 @@ import java.util.concurrent.CompletableFuture;
 record LogQuery(StoreContext context, String entityType, Slices slices, SliceStripe stripe) {
     private static final int MAX_PAGE_EVENTS = 500;
 
+    /** A page ends once its payloads reach this size. Each of a consumer's 16 shares holds pages of its own. */
+    private static final long MAX_PAGE_BYTES = 512 << 10;
+
     /**
      * The events up to the place {@code end}.
      *
@@ -77,7 +80,7 @@ record LogQuery(StoreContext context, String entityType, Slices slices, SliceStr
                         stripe.count(),
                         stripe.index(),
                         MAX_PAGE_EVENTS,
-                        Columns.MAX_RESULT_BYTES),
+                        MAX_PAGE_BYTES),
                 row -> {
                     byte[] id = row.getBytes("id");
                     if (id == null) {

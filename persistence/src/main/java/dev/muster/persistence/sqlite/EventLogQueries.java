@@ -22,8 +22,8 @@ import org.apache.pekko.serialization.Serialization;
 final class EventLogQueries {
     static final int MAX_PAGE_EVENTS = 500;
 
-    /** A page ends once its payloads reach this size. */
-    private static final int MAX_PAGE_BYTES = 8 << 20;
+    /** A page ends once its payloads reach this size. Each of a consumer's 16 shares holds pages of its own. */
+    private static final int MAX_PAGE_BYTES = 512 << 10;
 
     /**
      * How many consecutive positions (ordinals) of the event log one query scans, which bounds its duration when few

@@ -10,6 +10,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
+import dev.muster.sharding.bridge.StoredSizes;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class NodeConsumerHost implements ConsumerHost {
     /** Far more than a consumer has shares, which leaves room for calls that have timed out and never return. */
     private static final int MAX_THREADS = 1024;
+
+    /** An event takes one more place in a batch for this many bytes, so a batch holds about 512 KiB or one event. */
+    private static final int BYTES_PER_WEIGHT = (512 << 10) / ShareReader.MAX_BATCH_SIZE;
 
     private final Node node;
     private final Sharding sharding;
@@ -129,10 +133,18 @@ final class NodeConsumerHost implements ConsumerHost {
                 : layout.readEvents(eventLog, typeName, shareId.index(), stored);
         return new StreamFeed(entries.filter(entry -> entry.isGap() || sharding.isStoredEvent(entry.event()))
                 .take(layout == null ? 1 : Long.MAX_VALUE)
-                .batch(ShareReader.MAX_BATCH_SIZE, NodeConsumerHost::newListOf, NodeConsumerHost::append)
+                .batchWeighted(
+                        ShareReader.MAX_BATCH_SIZE,
+                        NodeConsumerHost::weightOf,
+                        NodeConsumerHost::newListOf,
+                        NodeConsumerHost::append)
                 .runWith(
                         Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                         node.system()));
+    }
+
+    private static long weightOf(EntityEvent<Object> entry) {
+        return entry.isGap() ? 1 : 1 + StoredSizes.eventBytesOf(entry.event()) / BYTES_PER_WEIGHT;
     }
 
     private static <T> List<T> newListOf(T first) {
