@@ -34,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class Inbox {
-    /** The maximum number of senders that are queried at the same time. */
-    private static final int MAX_CONCURRENT_QUERIES = 8;
+    /** How many senders may be queried at the same time while the inbox is close to its size. */
+    private static final int MIN_CONCURRENT_QUERIES = 8;
+
+    /** The limit grows with the excess up to this, so that eviction keeps up even if each query takes many writes. */
+    private static final int MAX_CONCURRENT_QUERIES = 256;
 
     /** The maximum number of outstanding challenge tokens. A sender whose token was dropped is challenged again. */
     private static final int MAX_CHALLENGES = 1000;
@@ -144,9 +147,9 @@ public final class Inbox {
         List<HandledMessage> toQuery = new ArrayList<>();
         int excess =
                 lastMessageBySender.size() - (isDraining ? 0 : replyBytes > ReplyRetention.MAX_BYTES ? 1 : maxSenders);
+        int maxQueries = Math.max(MIN_CONCURRENT_QUERIES, Math.min(MAX_CONCURRENT_QUERIES, excess / 2));
         for (HandledMessage message : lastMessageBySender.values()) {
-            if ((excess <= 0 && message.number() >= expiredBeforeMicros)
-                    || queriedSenders.size() >= MAX_CONCURRENT_QUERIES) {
+            if ((excess <= 0 && message.number() >= expiredBeforeMicros) || queriedSenders.size() >= maxQueries) {
                 break;
             }
             excess--;

@@ -146,8 +146,8 @@ final class InputDispatcher {
             instance.mailbox().tellAfter(InputRetry.NO_LEASE_DELAY, input);
         } else if (input instanceof SendOutcome outcome) {
             replies.onOutcome(instance, relay, outcome);
-        } else if (input instanceof MessageRelay.SettlementResult result) {
-            relay.onSettlementResult(result);
+        } else if (input instanceof MessageRelay.SettlementResult) {
+            relay.onSettlementResult();
         } else if (input instanceof MessageRelay.Tick tick
                 && relay.acceptTick(tick)
                 && !(relay.takeDueProgressFlush() && storeDeliveryProgress(instance))) {

@@ -20,6 +20,8 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +54,11 @@ final class MessageRelay {
     private final EntityTypeContext typeContext;
     private final DeliveryTracker tracker;
     private final ReminderSchedule reminders;
+    /**
+     * The results of settlement queries that have not been applied. They are also taken after each write, because in the
+     * mailbox they would wait behind the very messages that grow the inbox. Created with the first query.
+     */
+    private @Nullable Queue<SettlementResult> arrivedResults;
     /** Whether a {@link Tick} is scheduled. If so, the next field holds the time of the earliest one. */
     private boolean isTickScheduled;
 
@@ -206,6 +213,10 @@ final class MessageRelay {
         }
         Inbox inbox = tracker.inbox();
         if (inbox != null) {
+            // An eviction that is stored after a write in progress would remove a newer message of the same sender.
+            if (tracker.pendingChanges().isEmpty()) {
+                applyArrivedResults(inbox);
+            }
             sendSettlementQueries(inbox);
         }
     }
@@ -215,11 +226,13 @@ final class MessageRelay {
             inbox.stopDraining();
         }
         for (HandledMessage handled : inbox.takeSendersToQuery()) {
-            typeContext
-                    .outboxSender()
-                    .queryIsSettled(handled)
-                    .whenComplete((isSettled, failure) ->
-                            mailbox.tell(new SettlementResult(handled, failure == null && isSettled)));
+            Queue<SettlementResult> results = arrivedResults == null ? new ConcurrentLinkedQueue<>() : arrivedResults;
+            arrivedResults = results;
+            typeContext.outboxSender().queryIsSettled(handled).whenComplete((isSettled, failure) -> {
+                SettlementResult result = new SettlementResult(handled, failure == null && isSettled);
+                results.add(result);
+                mailbox.tell(result);
+            });
         }
     }
 
@@ -289,10 +302,22 @@ final class MessageRelay {
         return (outbox != null && outbox.hasUnstoredSettlements()) || (inbox != null && inbox.hasUnstoredEvictions());
     }
 
-    /** Applies a sender's answer to a settlement query. */
-    void onSettlementResult(SettlementResult result) {
+    /** Applies the answers to settlement queries that no write has taken yet. */
+    void onSettlementResult() {
         Inbox inbox = tracker.inbox();
-        if (inbox != null) {
+        // Continue only after progress, or the same query would repeat forever.
+        if (inbox != null && applyArrivedResults(inbox)) {
+            sendSettlementQueries(inbox);
+        }
+    }
+
+    /** Returns whether a sender was evicted or no longer delays an erasure. */
+    private boolean applyArrivedResults(Inbox inbox) {
+        if (arrivedResults == null) {
+            return false;
+        }
+        boolean hasProgressed = false;
+        for (SettlementResult result = arrivedResults.poll(); result != null; result = arrivedResults.poll()) {
             inbox.onSettlementQueryResult(result.message(), result.isSettled());
             boolean isIgnored = !result.isSettled()
                     && inbox.isDraining()
@@ -302,11 +327,9 @@ final class MessageRelay {
             if (isIgnored) {
                 inbox.ignoreForErasure(result.message().origin());
             }
-            // Continue only after progress, or the same query would repeat forever.
-            if (result.isSettled() || isIgnored) {
-                sendSettlementQueries(inbox);
-            }
+            hasProgressed |= result.isSettled() || isIgnored;
         }
+        return hasProgressed;
     }
 
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */

@@ -198,6 +198,23 @@ class DeliveryStateTest {
     }
 
     @Test
+    void eviction_keeps_up_with_new_senders_although_each_query_takes_many_writes() {
+        DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 10);
+        List<List<HandledMessage>> queriesByWrite = new ArrayList<>();
+
+        for (int write = 0; write < 2000; write++) {
+            deliveryState.apply(new DeliveryRecord(0, List.of(), List.of(handled("s" + write))));
+            Inbox inbox = Objects.requireNonNull(deliveryState.inbox());
+            if (write >= 40) {
+                queriesByWrite.get(write - 40).forEach(asked -> inbox.onSettlementQueryResult(asked, true));
+            }
+            queriesByWrite.add(inbox.takeSendersToQuery());
+
+            assertThat(inbox.senderCount()).isLessThan(150);
+        }
+    }
+
+    @Test
     void senders_that_never_confirm_settlement_do_not_block_the_eviction_of_others() {
         DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 2);
         for (int sender = 0; sender < 100; sender++) {
