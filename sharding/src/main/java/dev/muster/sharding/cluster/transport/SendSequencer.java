@@ -230,7 +230,7 @@ final class SendSequencer {
             paused.add(lane);
             return null;
         }
-        allowanceBytes -= UnsentItems.bytesOf(lane.first());
+        allowanceBytes -= ((StreamItem.Request) lane.first()).delivery().estimatedBytes();
         return take(lane);
     }
 

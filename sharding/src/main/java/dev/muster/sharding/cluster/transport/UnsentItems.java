@@ -73,7 +73,7 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
     }
 
     /** Returns the estimated memory of an item. */
-    static int bytesOf(StreamItem item) {
+    private static int bytesOf(StreamItem item) {
         if (item instanceof StreamItem.OfEntity request) {
             return request.delivery().estimatedBytes();
         } else if (item instanceof StreamItem.Reply reply) {
