@@ -3,7 +3,9 @@ package dev.muster.sharding.core.entity;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.EvictionOrder;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Decides which entities of one type to passivate on one node, either because they are idle or because the capacity is
@@ -15,6 +17,10 @@ import java.util.List;
  * was sampled, it is the one that exact bookkeeping would evict. If it has been used, it moves to its new position and
  * the next one is sampled. The number of samples per call is bounded. When that runs out because all entities are
  * constantly busy, the least used of the sampled ones are evicted.
+ *
+ * <p>An entity that cannot be evicted when it is sampled leaves the heap, because it would otherwise stay first and use
+ * up the samples of every call. It still counts toward the capacity. Such pinned entities are checked in turn, a few
+ * per activation, and return to the heap once they can be evicted.
  *
  * <p>With {@link EvictionOrder#LEAST_FREQUENTLY_USED}, old uses decay. TinyLFU (section 3.3, "freshness mechanism")
  * periodically halves all counters. This class departs from it in two ways. It decays by elapsed time and not by the
@@ -34,6 +40,9 @@ public final class PassivationPolicy<T extends Evictable> {
     /** The maximum number of entities that are sampled to make room for a newly activated one. */
     public static final int MAX_SAMPLES_PER_ACTIVATION = 64;
 
+    /** More than one, so that pinned entities are released faster than activations can add them. */
+    static final int PINNED_CHECKS_PER_ACTIVATION = 8;
+
     /**
      * The number of doublings after which weights are rescaled, so that they stay below the maximum of a double, about
      * 2^1023.
@@ -45,6 +54,9 @@ public final class PassivationPolicy<T extends Evictable> {
     private final EvictionHeap<T> byWeight = new ByWeight<>();
     /** The heap that determines which entity is evicted when the capacity is exceeded. It is one of the two above. */
     private final EvictionHeap<T> evictionOrder;
+
+    /** The tracked entities that are in neither heap, starting with the one that was checked longest ago. */
+    private final Set<EvictionEntry<T>> pinned = new LinkedHashSet<>();
 
     private final boolean isFrequencyBased;
     private long ageStartNanos;
@@ -67,7 +79,7 @@ public final class PassivationPolicy<T extends Evictable> {
 
     /** Stops tracking an entity that has been deactivated for any reason. Calling it again has no effect. */
     public void remove(EvictionEntry<T> entry) {
-        if (entry.isTracked) {
+        if (entry.isTracked && !pinned.remove(entry)) {
             removeFromHeaps(entry);
         }
         entry.isTracked = false;
@@ -79,7 +91,7 @@ public final class PassivationPolicy<T extends Evictable> {
      */
     public boolean tryCancelEviction(EvictionEntry<T> entry, long nowNanos) {
         boolean isIdle = nowNanos - entry.entity.lastUsedNanos() >= limits.idleNanos();
-        boolean stays = !entry.entity.isEvictable() || (!isIdle && byLastUse.size() < limits.capacity());
+        boolean stays = !entry.entity.isEvictable() || (!isIdle && trackedCount() < limits.capacity());
         if (stays && !entry.isTracked) {
             entry.isTracked = true;
             sampleAndInsert(entry);
@@ -89,7 +101,7 @@ public final class PassivationPolicy<T extends Evictable> {
 
     /** Returns the number of active entities that have not been selected for passivation. */
     public int trackedCount() {
-        return byLastUse.size();
+        return byLastUse.size() + pinned.size();
     }
 
     /**
@@ -98,6 +110,7 @@ public final class PassivationPolicy<T extends Evictable> {
      */
     public List<T> sweep(long nowNanos) {
         advanceAge(nowNanos);
+        checkPinned(MAX_SAMPLES_PER_SWEEP);
         List<T> evicted = new ArrayList<>();
         int samples = evictIdle(nowNanos, evicted);
         evictExcess(MAX_SAMPLES_PER_SWEEP - samples, evicted);
@@ -109,10 +122,11 @@ public final class PassivationPolicy<T extends Evictable> {
      * exceeded.
      */
     public List<T> evictOverCapacity(long nowNanos) {
-        if (byLastUse.size() <= limits.capacity()) {
+        if (trackedCount() <= limits.capacity()) {
             return List.of();
         }
         advanceAge(nowNanos);
+        checkPinned(PINNED_CHECKS_PER_ACTIVATION);
         List<T> evicted = new ArrayList<>();
         evictExcess(MAX_SAMPLES_PER_ACTIVATION, evicted);
         return evicted;
@@ -120,7 +134,6 @@ public final class PassivationPolicy<T extends Evictable> {
 
     /** Adds idle entities to {@code evicted}, and returns the number of samples taken. */
     private int evictIdle(long nowNanos, List<T> evicted) {
-        List<EvictionEntry<T>> notEvictable = new ArrayList<>();
         int samples = 0;
         while (samples < MAX_SAMPLES_PER_SWEEP
                 && !byLastUse.isEmpty()
@@ -128,25 +141,21 @@ public final class PassivationPolicy<T extends Evictable> {
             EvictionEntry<T> entry = byLastUse.first();
             samples++;
             if (!entry.entity.isEvictable()) {
-                removeFromHeaps(entry);
-                notEvictable.add(entry);
+                pin(entry);
             } else if (!refreshIfUsed(entry)) {
                 evict(entry, evicted);
             }
         }
-        notEvictable.forEach(this::sampleAndInsert);
         return samples;
     }
 
     private void evictExcess(int maxSamples, List<T> evicted) {
-        List<EvictionEntry<T>> notEvictable = new ArrayList<>();
         List<EvictionEntry<T>> recentlyUsed = new ArrayList<>();
-        int excess = byLastUse.size() - limits.capacity();
+        int excess = trackedCount() - limits.capacity();
         for (int samples = 0; samples < maxSamples && excess > 0 && !evictionOrder.isEmpty(); samples++) {
             EvictionEntry<T> entry = evictionOrder.first();
             if (!entry.entity.isEvictable()) {
-                removeFromHeaps(entry);
-                notEvictable.add(entry);
+                pin(entry);
             } else if (refreshIfUsed(entry)) {
                 recentlyUsed.add(entry);
             } else {
@@ -154,7 +163,6 @@ public final class PassivationPolicy<T extends Evictable> {
                 excess--;
             }
         }
-        notEvictable.forEach(this::sampleAndInsert);
         evictLeastUsedOf(recentlyUsed, excess, evicted);
     }
 
@@ -165,11 +173,28 @@ public final class PassivationPolicy<T extends Evictable> {
     private void evictLeastUsedOf(List<EvictionEntry<T>> recentlyUsed, int excess, List<T> evicted) {
         recentlyUsed.stream()
                 .distinct()
-                .filter(entry -> entry.isTracked && entry.entity.isEvictable())
+                .filter(entry -> entry.isTracked && !pinned.contains(entry) && entry.entity.isEvictable())
                 .sorted(isFrequencyBased ? PassivationPolicy::compareWeight : EvictionEntry::compareByLastUse)
                 .limit(Math.max(0, excess))
                 .toList()
                 .forEach(entry -> evict(entry, evicted));
+    }
+
+    private void pin(EvictionEntry<T> entry) {
+        removeFromHeaps(entry);
+        pinned.add(entry);
+    }
+
+    private void checkPinned(int maxChecks) {
+        for (int left = Math.min(maxChecks, pinned.size()); left > 0; left--) {
+            EvictionEntry<T> entry = pinned.iterator().next();
+            pinned.remove(entry);
+            if (entry.entity.isEvictable()) {
+                sampleAndInsert(entry);
+            } else {
+                pinned.add(entry);
+            }
+        }
     }
 
     private void evict(EvictionEntry<T> entry, List<T> evicted) {
@@ -235,6 +260,7 @@ public final class PassivationPolicy<T extends Evictable> {
         entries.forEach(byWeight::remove);
         entries.forEach(entry -> entry.weight = Math.scalb(entry.weight, -exponent));
         entries.forEach(entry -> byWeight.add(entry, Double.doubleToRawLongBits(entry.weight)));
+        pinned.forEach(entry -> entry.weight = Math.scalb(entry.weight, -exponent));
         age = 0;
     }
 

@@ -152,6 +152,57 @@ class PassivationPolicyTest {
         assertThat(passivation.sweep(now + IDLE)).containsExactly(coming);
     }
 
+    @ParameterizedTest
+    @EnumSource(EvictionOrder.class)
+    void many_entities_that_are_not_evictable_do_not_hold_up_eviction(EvictionOrder order) {
+        passivation = with(1000, order);
+        List<Guest> busy = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            busy.add(present("busy " + i).entity);
+        }
+        busy.forEach(guest -> guest.isSettled = false);
+
+        for (int i = 0; i < 1000; i++) {
+            present("guest " + i);
+            passivation.evictOverCapacity(now);
+        }
+
+        assertThat(passivation.trackedCount()).isEqualTo(1000);
+        assertThat(busy.stream().mapToInt(guest -> guest.looks).sum())
+                .isLessThanOrEqualTo(500 + 500 * PassivationPolicy.PINNED_CHECKS_PER_ACTIVATION);
+    }
+
+    @ParameterizedTest
+    @EnumSource(EvictionOrder.class)
+    void eviction_keeps_up_with_a_flood_of_entities_that_are_busy_at_first(EvictionOrder order) {
+        passivation = with(100, order);
+        List<Guest> flood = new ArrayList<>();
+
+        for (int i = 0; i < 10_000; i++) {
+            flood.add(present("guest " + i).entity);
+            flood.get(i).isSettled = false;
+            if (i >= 500) {
+                flood.get(i - 500).isSettled = true;
+            }
+            passivation.evictOverCapacity(now);
+
+            assertThat(passivation.trackedCount()).isLessThan(600);
+        }
+    }
+
+    @Test
+    void an_entity_that_was_not_evictable_can_be_removed() {
+        EvictionEntry<Guest> busy = present("busy");
+        busy.entity.isSettled = false;
+        passivation.sweep(now + IDLE);
+
+        passivation.remove(busy);
+        busy.entity.isSettled = true;
+
+        assertThat(passivation.trackedCount()).isZero();
+        assertThat(passivation.sweep(now + IDLE)).isEmpty();
+    }
+
     @Test
     void eviction_is_canceled_if_the_entity_has_started_work_since() {
         EvictionEntry<Guest> piping = present("piping");
