@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 
 /**
  * Finds the blocked threads of an {@link EntityPool} by comparing successive samples.
@@ -20,8 +22,13 @@ import java.util.function.Consumer;
  * more threads do not help a busy processor. An input is reported once, when it has waited or computed for that long.
  * Time in which the thread was merely denied a processor, or the whole JVM was paused, does not count.
  *
+ * <p>A thread that waits for one of Muster's own locks is never blocked, because more threads would only add waiters.
+ * One that waits for another lock is treated like the lock's owner: it is blocked at once if the owner is waiting, and
+ * otherwise only after {@link #REPORT_AFTER}.
+ *
  * <p>A handler's parallel stream forks subtasks into the entity pool, where they run outside any task of ours and can
- * occupy every thread. Those threads count as blocked by the same rules, but only the handler is reported.
+ * occupy every thread, even after the handler has ended with an exception. Those threads count as blocked by the same
+ * rules, but only handlers are reported.
  *
  * <p>Not thread safe.
  */
@@ -31,11 +38,25 @@ final class BlockingDetector {
     /** A longer gap between two samples means that the JVM was paused. */
     private static final long MAX_SAMPLE_NANOS = Duration.ofMillis(100).toNanos();
 
+    /** A thread that has used less processor time on one input was descheduled rather than computing. */
+    private static final long MIN_COMPUTING_NANOS = Duration.ofMillis(10).toNanos();
+
     private static final long UNKNOWN = -1;
 
-    private final ThreadMXBean threadBean = ManagementFactory.getThreadMXBean();
+    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
+    private final ToLongFunction<Thread> cpuClock;
     private final Consumer<ThreadProgress> onSlowInput;
     private Map<ThreadProgress, InputSample> observations = new HashMap<>();
+
+    private enum Activity {
+        /** Is executing Java code, or is ready to. */
+        RUNNING,
+        WAITING,
+        /** Waits for a lock whose owner is running, or that has just been released. */
+        CONTENDING,
+        WAITING_FOR_OWN_LOCK
+    }
 
     /** The time that one thread has spent on the same input of the same task, accumulated over successive samples. */
     private static final class InputSample {
@@ -44,24 +65,33 @@ final class BlockingDetector {
         long elapsedNanos;
         long attributedNanos;
         long lastCpuNanos = UNKNOWN;
-        boolean isReported;
 
         InputSample(int task, int input) {
             this.task = task;
             this.input = input;
-            this.isReported = !ThreadProgress.isRunning(task);
+        }
+
+        boolean isLongRunning() {
+            return elapsedNanos >= REPORT_AFTER.toNanos() && attributedNanos >= MIN_COMPUTING_NANOS;
         }
     }
 
     BlockingDetector(Consumer<ThreadProgress> onSlowInput) {
+        this(
+                onSlowInput,
+                thread -> THREADS.isThreadCpuTimeSupported() ? THREADS.getThreadCpuTime(idOf(thread)) : UNKNOWN);
+    }
+
+    /** Creates a detector that reads a thread's processor time, in nanoseconds, from {@code cpuClock}. */
+    BlockingDetector(Consumer<ThreadProgress> onSlowInput, ToLongFunction<Thread> cpuClock) {
         this.onSlowInput = onSlowInput;
+        this.cpuClock = cpuClock;
     }
 
     /** Takes a sample and returns the threads that are blocked. */
     List<ThreadProgress> sample(Collection<ThreadProgress> threads, long sinceLastSampleNanos) {
         long intervalNanos = Math.min(sinceLastSampleNanos, MAX_SAMPLE_NANOS);
         List<ThreadProgress> blocked = new ArrayList<>();
-        boolean isHandlerBlocked = false;
         Map<ThreadProgress, InputSample> next = new HashMap<>();
         for (ThreadProgress thread : threads) {
             int task = thread.taskCounter();
@@ -74,59 +104,66 @@ final class BlockingDetector {
                 next.put(thread, new InputSample(task, input));
                 continue;
             }
-            boolean isWaiting = isWaiting(thread.thread);
+            Activity activity = activityOf(thread.thread);
+            if (activity == Activity.WAITING_FOR_OWN_LOCK) {
+                next.put(thread, inputSample);
+                continue;
+            }
+            if (thread.isIdle()) { // It has run out of work since the first check, which looks like waiting.
+                continue;
+            }
             if (inputSample.input == input) {
-                accumulateAndReport(inputSample, thread, isWaiting, intervalNanos);
+                accumulateAndReport(inputSample, thread, activity, intervalNanos);
             } else {
                 inputSample = new InputSample(task, input);
             }
             next.put(thread, inputSample);
-            if (isWaiting || inputSample.elapsedNanos >= REPORT_AFTER.toNanos()) {
+            if (activity == Activity.WAITING || inputSample.isLongRunning()) {
                 blocked.add(thread);
-                isHandlerBlocked |= ThreadProgress.isRunning(task);
             }
         }
         observations = next;
-        // Blocked subtasks always have a handler that is waiting for them.
-        return isHandlerBlocked ? blocked : List.of();
+        return blocked;
     }
 
     private void accumulateAndReport(
-            InputSample inputSample, ThreadProgress thread, boolean isWaiting, long intervalNanos) {
+            InputSample inputSample, ThreadProgress thread, Activity activity, long intervalNanos) {
         inputSample.elapsedNanos += intervalNanos;
-        if (inputSample.isReported) {
+        if (inputSample.attributedNanos >= REPORT_AFTER.toNanos()) {
             return;
         }
-        long cpuNanos = isWaiting ? UNKNOWN : cpuNanos(thread.thread);
+        long cpuNanos = activity == Activity.RUNNING ? cpuClock.applyAsLong(thread.thread) : UNKNOWN;
         if (cpuNanos == UNKNOWN) {
             inputSample.attributedNanos += intervalNanos;
         } else if (inputSample.lastCpuNanos != UNKNOWN) {
             inputSample.attributedNanos += cpuNanos - inputSample.lastCpuNanos;
         }
         inputSample.lastCpuNanos = cpuNanos;
-        if (inputSample.attributedNanos >= REPORT_AFTER.toNanos()) {
-            inputSample.isReported = true;
+        if (inputSample.attributedNanos >= REPORT_AFTER.toNanos() && ThreadProgress.isRunning(inputSample.task)) {
             onSlowInput.accept(thread);
         }
     }
 
-    private boolean isWaiting(Thread thread) {
-        if (thread.getState() != Thread.State.RUNNABLE) {
-            return true;
+    private static Activity activityOf(Thread thread) {
+        ThreadInfo info = THREADS.getThreadInfo(idOf(thread)); // Without a stack trace, this needs no safepoint.
+        if (info == null || !isWaiting(info)) {
+            return Activity.RUNNING;
         }
-        ThreadInfo info = threadBean.getThreadInfo(idOf(thread)); // Without a stack trace, this needs no safepoint.
-        return info != null && info.isInNative();
+        LockInfo lock = info.getLockInfo();
+        String lockClass = lock == null ? "" : lock.getClassName();
+        if (info.getThreadState() != Thread.State.BLOCKED && !lockClass.startsWith(ReentrantLock.class.getName())) {
+            return Activity.WAITING;
+        }
+        // The monitors of these modules are never held while user code runs.
+        if (lockClass.startsWith("dev.muster.sharding.") || lockClass.startsWith("dev.muster.membership.")) {
+            return Activity.WAITING_FOR_OWN_LOCK;
+        }
+        ThreadInfo owner = info.getLockOwnerId() > 0 ? THREADS.getThreadInfo(info.getLockOwnerId()) : null;
+        return owner != null && isWaiting(owner) ? Activity.WAITING : Activity.CONTENDING;
     }
 
-    /** Returns whether a thread is waiting for a monitor of this module, which is never held while user code runs. */
-    boolean isWaitingForOwnLock(ThreadProgress thread) {
-        ThreadInfo info = threadBean.getThreadInfo(idOf(thread.thread));
-        LockInfo lock = info == null || info.getThreadState() != Thread.State.BLOCKED ? null : info.getLockInfo();
-        return lock != null && lock.getClassName().startsWith("dev.muster.sharding.");
-    }
-
-    private long cpuNanos(Thread thread) {
-        return threadBean.isThreadCpuTimeSupported() ? threadBean.getThreadCpuTime(idOf(thread)) : UNKNOWN;
+    private static boolean isWaiting(ThreadInfo info) {
+        return info.getThreadState() != Thread.State.RUNNABLE || info.isInNative();
     }
 
     @SuppressWarnings("deprecation") // Its replacement, threadId(), needs JDK 19.

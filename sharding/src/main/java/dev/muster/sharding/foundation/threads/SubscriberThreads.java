@@ -53,10 +53,7 @@ public final class SubscriberThreads implements Extension {
         while (!isStopped) {
             LockSupport.parkNanos(SAMPLE_INTERVAL_NANOS);
             long nowNanos = System.nanoTime();
-            // The subscribers of one feed contend for its lock, and more threads would only make that worse.
-            pool.adjustTier(detector.sample(pool.threads(), nowNanos - lastSampleNanos).stream()
-                    .filter(thread -> !detector.isWaitingForOwnLock(thread))
-                    .toList());
+            pool.adjustTier(detector.sample(pool.threads(), nowNanos - lastSampleNanos));
             lastSampleNanos = nowNanos;
         }
         pool.shutdown();

@@ -8,6 +8,9 @@ import dev.muster.sharding.Barrier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +23,8 @@ class BlockingDetectorTest {
     private final Barrier database = new Barrier();
     private final EntityPool pool =
             new EntityPool("test", 1, 1, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
+    private final EntityPool other =
+            new EntityPool("other", 1, 1, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
     private final List<ThreadProgress> reported = new ArrayList<>();
     private final BlockingDetector detector = new BlockingDetector(reported::add);
 
@@ -34,6 +39,7 @@ class BlockingDetectorTest {
     void stop() {
         database.close();
         pool.shutdown();
+        other.shutdown();
     }
 
     @Test
@@ -74,20 +80,111 @@ class BlockingDetectorTest {
 
     @Test
     void an_idle_thread_is_not_blocked_beside_one_that_is() {
-        EntityPool other =
-                new EntityPool("idle", 1, 1, NodeThreads.standalone("test"), (thread, thrown) -> {}, Runnable::run);
-        try {
-            other.execute(() -> {});
-            await().until(() -> other.threads().stream().anyMatch(ThreadProgress::isIdle));
-            List<ThreadProgress> both = new ArrayList<>(pool.threads());
-            both.addAll(other.threads());
+        other.execute(() -> {});
+        await().until(() -> other.threads().stream().anyMatch(ThreadProgress::isIdle));
+        List<ThreadProgress> both = new ArrayList<>(pool.threads());
+        both.addAll(other.threads());
 
-            detector.sample(both, TENTH_OF_A_SECOND);
+        detector.sample(both, TENTH_OF_A_SECOND);
 
-            assertThat(detector.sample(both, TENTH_OF_A_SECOND)).containsExactlyElementsOf(pool.threads());
-        } finally {
-            other.shutdown();
+        assertThat(detector.sample(both, TENTH_OF_A_SECOND)).containsExactlyElementsOf(pool.threads());
+    }
+
+    @Test
+    void a_blocked_subtask_counts_after_its_handler_has_ended() {
+        try (Barrier service = new Barrier()) {
+            other.execute(() -> ForkJoinTask.adapt(service::block).fork());
+            service.awaitArrivals(1);
+            awaitOther(Thread.State.WAITING);
+
+            assertThat(sampleOther(detector, 20)).hasSize(1);
+            assertThat(reported).isEmpty();
         }
+    }
+
+    @Test
+    void waiting_for_a_lock_of_muster_is_not_blocking() {
+        Object lock = new CoarseTimeouts(NodeThreads.standalone("test"));
+        synchronized (lock) {
+            other.execute(() -> enter(lock));
+            awaitOther(Thread.State.BLOCKED);
+
+            assertThat(sampleOther(detector, 20)).isEmpty();
+            assertThat(reported).isEmpty();
+        }
+    }
+
+    @Test
+    void waiting_for_a_lock_whose_owner_runs_is_blocking_only_after_a_second() {
+        Object lock = new Object();
+        synchronized (lock) {
+            other.execute(() -> enter(lock));
+            awaitOther(Thread.State.BLOCKED);
+
+            assertThat(sampleOther(detector, 5)).isEmpty();
+            assertThat(sampleOther(detector, 10)).hasSize(1);
+        }
+    }
+
+    @Test
+    void waiting_for_a_lock_whose_owner_waits_is_blocking() {
+        Object lock = new Object();
+        try (Barrier service = new Barrier()) {
+            Thread owner = new Thread(() -> {
+                synchronized (lock) {
+                    service.block();
+                }
+            });
+            owner.start();
+            service.awaitArrivals(1);
+            await().until(() -> owner.getState() == Thread.State.WAITING);
+            other.execute(() -> enter(lock));
+            awaitOther(Thread.State.BLOCKED);
+
+            assertThat(sampleOther(detector, 2)).hasSize(1);
+        }
+    }
+
+    @Test
+    void a_runnable_thread_is_blocked_only_if_it_gets_a_processor() {
+        AtomicLong cpuNanos = new AtomicLong();
+        BlockingDetector descheduled = new BlockingDetector(reported::add, thread -> 0);
+        BlockingDetector computing =
+                new BlockingDetector(thread -> {}, thread -> cpuNanos.addAndGet(TENTH_OF_A_SECOND / 10));
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        other.execute(() -> {
+            started.complete(null);
+            while (!finished.isDone()) {
+                Thread.onSpinWait();
+            }
+        });
+        try {
+            started.join();
+
+            assertThat(sampleOther(descheduled, 30)).isEmpty();
+            assertThat(reported).isEmpty();
+            assertThat(sampleOther(computing, 30)).hasSize(1);
+        } finally {
+            finished.complete(null);
+        }
+    }
+
+    private static void enter(Object lock) {
+        synchronized (lock) {
+            lock.notifyAll();
+        }
+    }
+
+    private List<ThreadProgress> sampleOther(BlockingDetector sampler, int times) {
+        for (int i = 1; i < times; i++) {
+            sampler.sample(other.threads(), TENTH_OF_A_SECOND);
+        }
+        return sampler.sample(other.threads(), TENTH_OF_A_SECOND);
+    }
+
+    private void awaitOther(Thread.State state) {
+        await().until(() -> other.threads().stream().anyMatch(each -> each.thread.getState() == state));
     }
 
     private void sample(int times) {
