@@ -3,6 +3,7 @@ package dev.muster.membership.lease;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -177,7 +178,7 @@ public final class NodeFileLocks {
      * channel would release the locks that the new deployment holds in the same process.
      */
     private static void keepReachable(FileChannel channel) {
-        CompletableFuture<FileChannel> unused =
-                new CompletableFuture<FileChannel>().completeOnTimeout(channel, 100 * 365, TimeUnit.DAYS);
+        CompletableFuture<FileChannel> unused = NodeThreads.callDetached(
+                () -> new CompletableFuture<FileChannel>().completeOnTimeout(channel, 100 * 365, TimeUnit.DAYS));
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.membership.threads;
 
 import dev.muster.membership.log.OneLineLogger;
+import java.security.PrivilegedAction;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -99,6 +100,30 @@ public final class NodeThreads implements Extension, AutoCloseable {
      */
     public static NodeThreads standalone(String name) {
         return new NodeThreads(name, Thread.currentThread().getContextClassLoader());
+    }
+
+    /**
+     * Creates an instance for a static field. Its pooled threads use the class loader of {@code owner}, because the
+     * caller's context class loader may belong to an application that is unloaded first.
+     */
+    public static NodeThreads forClass(Class<?> owner, String name) {
+        return new NodeThreads(name, owner.getClassLoader());
+    }
+
+    /**
+     * Runs code that may make the JDK start a thread that outlives the node. Such a thread would inherit the caller's
+     * context class loader and access control context, and both keep the application's class loader alive.
+     */
+    @SuppressWarnings("removal") // Before JDK 24, nothing else keeps a new thread from inheriting that context.
+    public static <T> T callDetached(Supplier<T> action) {
+        Thread caller = Thread.currentThread();
+        ClassLoader context = caller.getContextClassLoader();
+        caller.setContextClassLoader(NodeThreads.class.getClassLoader());
+        try {
+            return java.security.AccessController.doPrivileged((PrivilegedAction<T>) action::get);
+        } finally {
+            caller.setContextClassLoader(context);
+        }
     }
 
     /** Returns the context class loader of pooled threads. */

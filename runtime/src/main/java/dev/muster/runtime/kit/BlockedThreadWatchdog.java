@@ -20,7 +20,7 @@ final class BlockedThreadWatchdog implements AutoCloseable {
     private static final int MAX_BLOCKED_SECONDS = 10;
 
     /** Shared by all kits, since a test may create thousands. Its threads end while no kit is open. */
-    private static final NodeThreads THREADS = NodeThreads.standalone("muster-kit-watchdog");
+    private static final NodeThreads THREADS = NodeThreads.forClass(BlockedThreadWatchdog.class, "muster-kit-watchdog");
 
     private final Thread kitThread = Thread.currentThread();
     private final VirtualScheduler scheduler;

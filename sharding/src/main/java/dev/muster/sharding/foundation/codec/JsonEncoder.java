@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
@@ -21,16 +20,14 @@ import org.jspecify.annotations.Nullable;
  * not known here, so a subtype of a sealed type has its {@code "@type"} property wherever it occurs.
  */
 public final class JsonEncoder {
-    private static final ObjectWriter WRITER = WireCodec.MAPPER
-            .copy()
-            .registerModule(new SimpleModule("muster-json").setSerializerModifier(new SubtypeTagger()))
-            .writer();
+    private static final SimpleModule TAGGING =
+            new SimpleModule("muster-json").setSerializerModifier(new SubtypeTagger());
 
     private JsonEncoder() {}
 
     /** Writes a value to a JSON generator. */
     public static void write(JsonGenerator json, Object value) throws IOException {
-        WRITER.writeValue(json, value);
+        Mappers.ofValue(value).withModule(TAGGING).writeValue(json, value);
     }
 
     private static final class SubtypeTagger extends BeanSerializerModifier {

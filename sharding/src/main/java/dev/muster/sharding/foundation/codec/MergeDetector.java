@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
@@ -25,8 +24,7 @@ import java.util.Set;
 final class MergeDetector extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;
 
-    private static final ObjectMapper MAPPER =
-            WireCodec.MAPPER.copy().registerModule(new SimpleModule().setDeserializerModifier(new SetModifier()));
+    private static final SimpleModule DETECTING = new SimpleModule().setDeserializerModifier(new SetModifier());
 
     private static final class SetModifier extends BeanDeserializerModifier {
         private static final long serialVersionUID = 1L;
@@ -43,7 +41,7 @@ final class MergeDetector extends DelegatingDeserializer {
     }
 
     static ObjectReader readerFor(JavaType type) {
-        return MAPPER.readerFor(type);
+        return Mappers.of(type).withModule(DETECTING).readerFor(type);
     }
 
     @Override

@@ -207,7 +207,7 @@ public final class TypeCodec {
     private ObjectWriter writer() {
         ObjectWriter cached = writer;
         if (cached == null) {
-            cached = WireCodec.MAPPER.writerFor(type);
+            cached = Mappers.of(type).wire().writerFor(type);
             writer = cached;
         }
         return cached;
@@ -216,7 +216,7 @@ public final class TypeCodec {
     private ObjectReader reader() {
         ObjectReader cached = reader;
         if (cached == null) {
-            cached = WireCodec.MAPPER.readerFor(type);
+            cached = Mappers.of(type).wire().readerFor(type);
             reader = cached;
         }
         return cached;

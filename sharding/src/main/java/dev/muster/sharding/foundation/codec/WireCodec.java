@@ -60,7 +60,10 @@ public final class WireCodec {
     /** The maximum length of a map key. The CBOR parser counts it in bytes of UTF-8. */
     public static final int MAX_KEY_CHARS = 50_000;
 
+    /** For trees and tokens only. It must never see an application's class; {@link Mappers} explains why. */
     static final ObjectMapper MAPPER = createMapper();
+
+    private static final TypeFactory TYPES = MAPPER.getTypeFactory().withCache(new TypeCache());
 
     private WireCodec() {}
 
@@ -76,7 +79,7 @@ public final class WireCodec {
     }
 
     public static TypeFactory typeFactory() {
-        return MAPPER.getTypeFactory();
+        return TYPES;
     }
 
     /**
@@ -112,7 +115,7 @@ public final class WireCodec {
         }
     }
 
-    private static ObjectMapper createMapper() {
+    static ObjectMapper createMapper() {
         CBORFactory factory = CBORFactory.builder()
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxNestingDepth(MAX_NESTING_DEPTH)

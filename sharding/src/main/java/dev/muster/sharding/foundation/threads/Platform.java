@@ -54,7 +54,7 @@ public interface Platform {
     /** Uses the clocks of the JVM and the timer of a node. */
     final class Real implements Platform, Extension {
         /** The platform of code that has no running node. It has a thread only while timeouts are in use. */
-        public static final Real INSTANCE = new Real(NodeThreads.standalone("muster-platform"));
+        public static final Real INSTANCE = new Real(NodeThreads.forClass(Platform.class, "muster-platform"));
 
         private static final PerSystemExtensionId<Real> ID =
                 new PerSystemExtensionId<>(system -> new Real(NodeThreads.of(system)));
