@@ -140,10 +140,12 @@ class PassivationAndStopTest {
         EntityRef<Sloth> stubborn = sharding.entity(Sloth.class, "stubborn");
         stubborn.await(new Sloth.Poke());
         stubborn.tell(new Sloth.Hang());
-        for (int i = 0; i < 1_000_000 && sharding.counters().overloads() == 0; i++) {
-            stubborn.tell(new Sloth.Poke());
-        }
 
+        assertThatExceptionOfType(Overloaded.class).isThrownBy(() -> {
+            for (int i = 0; i < 1_000_000; i++) {
+                stubborn.tell(new Sloth.Poke());
+            }
+        });
         assertThatExceptionOfType(Overloaded.class)
                 .isThrownBy(() -> stubborn.await(new Sloth.Poke()))
                 .withMessage("Sloth [stubborn] has 100000 requests waiting");

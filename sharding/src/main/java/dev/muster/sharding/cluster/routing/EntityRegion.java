@@ -31,8 +31,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorRef;
@@ -58,7 +58,7 @@ public final class EntityRegion implements EntityGateway {
     private final LocalEntities entities;
     private final ShardMessageExtractor extractor;
     private final List<ShardRouter> routers;
-    private final Semaphore heldMessagePermits;
+    private final AtomicInteger heldMessageCount = new AtomicInteger();
     private final HotKeysTracker hotKeys;
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
@@ -87,7 +87,6 @@ public final class EntityRegion implements EntityGateway {
                 node.self().address());
         this.extractor = new ShardMessageExtractor(settings.shards());
         this.hotKeys = new HotKeysTracker(settings.shards());
-        this.heldMessagePermits = new Semaphore(typeContext.settings().heldMessages());
         this.routers = IntStream.range(0, settings.shards())
                 .mapToObj(shard -> new ShardRouter(this, new ShardId(shard)))
                 .toList();
@@ -216,7 +215,7 @@ public final class EntityRegion implements EntityGateway {
 
     /** Returns the number of messages that are held on this node until their shard is located. */
     public int heldMessageCount() {
-        return typeContext.settings().heldMessages() - heldMessagePermits.availablePermits();
+        return heldMessageCount.get();
     }
 
     /** Counts a message to a local entity for hot-key detection. */
@@ -230,9 +229,9 @@ public final class EntityRegion implements EntityGateway {
         return tellRetrier;
     }
 
-    /** Returns the semaphore that bounds the number of held messages. */
-    Semaphore heldMessagePermits() {
-        return heldMessagePermits;
+    HeldMessages newHeldMessages() {
+        return new HeldMessages(
+                asks().budget(), heldMessageCount, typeContext.settings().heldMessages());
     }
 
     void tick(long nowNanos) {

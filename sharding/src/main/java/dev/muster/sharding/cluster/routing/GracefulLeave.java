@@ -1,29 +1,54 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.sharding.cluster.transport.StreamItem;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.pattern.Patterns;
+import org.slf4j.Logger;
 
 /**
- * The shutdown tasks of a leaving node: it waits for its pending asks and quiesces its shards before Pekko stops them.
- * A downed node skips both. Thread safe.
+ * The shutdown tasks of a leaving node. It announces that it is leaving, waits for its pending asks, quiesces its shards
+ * before Pekko stops them, and sends the requests that it still holds. A downed node skips all that.
+ *
+ * <p>Pekko stops a node's shards before its member status changes. Without the announcements, nodes that shut down
+ * together would hand their queues to each other and lose them. Thread safe.
  */
 final class GracefulLeave {
     /** Bounds the wait, because an entity may reply much later or never. */
     private static final Duration PENDING_ASKS_TIMEOUT = Duration.ofSeconds(2);
 
+    /** Less than the timeout of the shutdown phase. */
+    private static final Duration UNSENT_REQUESTS_TIMEOUT = Duration.ofSeconds(4);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Logger LOG = OneLineLogger.of(GracefulLeave.class);
+
+    private static final Set<MemberStatus> STAYING_STATUSES =
+            Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
+
     private static final Set<MemberStatus> CLUSTER_SHUTDOWN_STATUSES =
             Set.of(MemberStatus.shuttingDown(), MemberStatus.shutDown());
 
     private final ShardingNode node;
+    private final Set<NodeId> otherLeavers = ConcurrentHashMap.newKeySet();
+    private volatile long unsentOnStreams;
+    private volatile boolean isLeaving;
+    private volatile boolean hasTakenBack;
     private volatile boolean isHandingOff;
     private volatile boolean isQuiescing;
 
@@ -35,6 +60,114 @@ final class GracefulLeave {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(node.system());
         shutdown.addTask(CoordinatedShutdown.PhaseServiceRequestsDone(), "muster-last-answers", this::awaitPendingAsks);
         shutdown.addTask(CoordinatedShutdown.PhaseBeforeClusterShutdown(), "muster-hand-off", this::startHandOff);
+        shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-announce-leave", this::announce);
+        shutdown.addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-last-requests", this::awaitUnsentRequests);
+    }
+
+    void onOtherLeaving(NodeId other) {
+        otherLeavers.add(other);
+    }
+
+    void onMemberRemoved(NodeId removed) {
+        otherLeavers.remove(removed);
+    }
+
+    /** Records that this node has a request to send to the next owner of its shard. */
+    void onRequestTakenBack() {
+        if (isLeaving) {
+            hasTakenBack = true;
+        }
+    }
+
+    /** Returns the other members that are reachable, are not shutting down, and can take their requests back. */
+    Set<NodeId> stayingMembers() {
+        CurrentClusterState state = Cluster.get(node.system()).state();
+        Set<NodeId> staying = new HashSet<>();
+        for (Member member : state.getMembers()) {
+            NodeId id = ShardingNode.idOf(member.uniqueAddress());
+            if (STAYING_STATUSES.contains(member.status())
+                    && !state.getUnreachable().contains(member)
+                    && !id.equals(node.self())
+                    && !otherLeavers.contains(id)
+                    && node.supportsBackPressure(id)) {
+                staying.add(id);
+            }
+        }
+        return staying;
+    }
+
+    /** Returns whether a shard that stops on this node can be expected to start again somewhere. */
+    boolean hasNextOwner(String typeName) {
+        return node.lease().isValid()
+                && (!isLeaving
+                        || node.otherAvailableHosts(typeName).stream()
+                                .anyMatch(host -> !otherLeavers.contains(ShardingNode.idOf(host.uniqueAddress()))));
+    }
+
+    private CompletionStage<Done> announce() {
+        isLeaving = true;
+        long undeliveredBefore = node.counters().undeliveredRequests.sum();
+        node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
+        if (!Cluster.get(node.system()).isTerminated() && node.lease().isValid()) {
+            otherMembers()
+                    .filter(node::supportsBackPressure)
+                    .forEach(other -> node.streamsTo(other).send(0, StreamItem.Leaving.INSTANCE));
+        }
+        return CompletableFuture.completedFuture(Done.done());
+    }
+
+    private Stream<NodeId> otherMembers() {
+        return node.members().stream().filter(member -> !member.equals(node.self()));
+    }
+
+    private CompletionStage<Done> awaitUnsentRequests() {
+        CompletableFuture<Done> sent = new CompletableFuture<>();
+        CompletableFuture<?> answers =
+                hasTakenBack ? node.asks().whenCurrentAsksComplete() : CompletableFuture.completedFuture(Done.done());
+        completeWhenSent(sent, answers, System.nanoTime() + UNSENT_REQUESTS_TIMEOUT.toNanos());
+        return sent;
+    }
+
+    private void completeWhenSent(CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos) {
+        if ((answers.isDone() && !hasDeliverableRequests()) || System.nanoTime() - deadlineNanos >= 0) {
+            unsentOnStreams = isHandingOff
+                    ? otherMembers()
+                            .mapToLong(other -> node.streamsTo(other).queuedCount())
+                            .sum()
+                    : 0;
+            sent.complete(Done.done());
+        } else {
+            node.asks()
+                    .schedule(
+                            POLL_INTERVAL.toNanos(),
+                            () -> completeWhenSent(sent, answers, deadlineNanos),
+                            () -> sent.complete(Done.done()));
+        }
+    }
+
+    private boolean hasDeliverableRequests() {
+        return isHandingOff
+                && node.lease().isValid()
+                && (node.regions().stream()
+                                .anyMatch(region -> region.heldMessageCount() > 0
+                                        && hasNextOwner(region.typeContext().typeName()))
+                        || stayingMembers().stream()
+                                .anyMatch(other -> node.streamsTo(other).queuedCount() > 0));
+    }
+
+    /** Nobody reads the metrics of a stopped node, so the total is logged. */
+    private void reportDropped(long undeliveredBefore) {
+        long unsent = node.regions().stream()
+                .flatMap(region -> region.routers().stream())
+                .mapToLong(ShardRouter::heldTellCount)
+                .sum();
+        node.counters().undeliveredRequests.add(unsent);
+        long dropped = node.counters().undeliveredRequests.sum() - undeliveredBefore + unsentOnStreams;
+        if (dropped > 0) {
+            LOG.warn(
+                    "Dropped [{}] queued messages during the shutdown, because they could be neither handled nor passed on in time",
+                    dropped);
+        }
     }
 
     /** Returns whether this node has started to hand off all its shards to other members. */

@@ -15,12 +15,14 @@ import dev.muster.sharding.core.entity.ShardHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.SupervisorStrategy;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -47,6 +49,12 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final ShardStorageActors storageActors;
 
+    /** Null until the entities' time for their queues is over. */
+    private @Nullable QueueHandBack handBack;
+
+    private boolean isPassivating;
+    private boolean hasPassivatedAll;
+
     /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
     record Start(int shard) implements NoSerializationVerificationNeeded {}
 
@@ -58,6 +66,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     /** Reports that a node's flush marker has arrived on one stream. */
     record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
+
+    /** Reports that a sender has received the requests that were handed back to it on one stream. */
+    record HandBackConfirmed(NodeId from, int stream) implements NoSerializationVerificationNeeded {}
 
     record MemberRemoved(NodeId node) implements NoSerializationVerificationNeeded {}
 
@@ -75,6 +86,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         STOP,
         /** The wait for the senders' flush markers has timed out, so the shard stops without them. */
         LATE,
+        /** The entities have had their time to work off their queues. */
+        HAND_BACK,
+        /** The wait for the senders to confirm the hand-back has timed out. */
+        UNCONFIRMED,
         TICK
     }
 
@@ -141,18 +156,17 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                                 streamFlushed.stream(),
                                 streamFlushed.round(),
                                 System.nanoTime())))
-                .match(
-                        MemberRemoved.class,
-                        removed -> applyOutputs(ownership.onMemberRemoved(removed.node(), System.nanoTime())))
+                .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> quiesceThenStop())
                 .match(HandOffPrepared.class, prepared -> beginStop())
                 .matchEquals(Signal.LATE, late -> beginStop())
-                .match(SendersDrained.class, drained -> host.passivateAll())
-                .match(
-                        ShardHost.AllPassivated.class,
-                        allPassivated -> getContext().stop(getSelf()))
+                .match(SendersDrained.class, drained -> passivateAll())
+                .matchEquals(Signal.HAND_BACK, due -> startHandBack())
+                .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
+                .match(HandBackConfirmed.class, this::onHandBackConfirmed)
+                .matchEquals(Signal.UNCONFIRMED, late -> stopUnconfirmed())
                 .matchAny(message -> {
                     if (!storageActors.tryHandle(message)) {
                         unhandled(message);
@@ -177,6 +191,59 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         withdrawHandOff();
         ownership.markStopping();
         router.detachHost(host);
+    }
+
+    private void passivateAll() {
+        if (!isPassivating) {
+            isPassivating = true;
+            getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
+            host.passivateAll();
+        }
+    }
+
+    private void startHandBack() {
+        handBack = new QueueHandBack(router, ownership.epoch());
+        host.handBackQueues(handBack::tryHandBack);
+    }
+
+    private void onAllPassivated() {
+        if (handBack != null && !hasPassivatedAll) {
+            handBack.sendMarkers();
+            getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
+        }
+        hasPassivatedAll = true;
+        stopIfConfirmed();
+    }
+
+    private void onHandBackConfirmed(HandBackConfirmed confirmation) {
+        if (handBack != null) {
+            handBack.onMarkerEchoed(confirmation.from(), confirmation.stream());
+            stopIfConfirmed();
+        }
+    }
+
+    private void onMemberRemoved(NodeId removed) {
+        applyOutputs(ownership.onMemberRemoved(removed, System.nanoTime()));
+        if (handBack != null) {
+            handBack.onMemberRemoved(removed);
+            stopIfConfirmed();
+        }
+    }
+
+    private void stopIfConfirmed() {
+        if (hasPassivatedAll
+                && (handBack == null || handBack.unconfirmedSenders().isEmpty())) {
+            getContext().stop(getSelf());
+        }
+    }
+
+    private void stopUnconfirmed() {
+        LOG.warn(
+                "[{}] stops shard [{}] although {} did not confirm that they have their queued requests back; those may be lost or reordered. Check the network to these nodes.",
+                typeName,
+                router.shard(),
+                Objects.requireNonNull(handBack).unconfirmedSenders());
+        getContext().stop(getSelf());
     }
 
     private void prepareToLeave(PrepareToLeave request) {

@@ -18,10 +18,8 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
-import java.util.Queue;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
@@ -44,11 +42,13 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private final ShardId shard;
     private final GracePeriodGate gate = new GracePeriodGate();
     private final ShardRoute route = new ShardRoute(ShardingNode.MAX_LOCATE_BACKOFF.toNanos());
-    private final Queue<RequestDelivery> heldMessages = new ArrayDeque<>();
+    private final HeldMessages heldMessages;
     private final Target holdTarget = this::hold;
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
     private volatile @Nullable ShardHost host;
+    /** The host whose entities are being stopped, from {@link #detachHost} until its owner actor has stopped. */
+    private volatile @Nullable ShardHost stoppingHost;
     /**
      * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
      * out by then.
@@ -94,6 +94,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     ShardRouter(EntityRegion region, ShardId shard) {
         this.region = region;
         this.shard = shard;
+        this.heldMessages = region.newHeldMessages();
     }
 
     /** Returns the shard's local entities that have unacknowledged outbox messages. */
@@ -111,7 +112,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     /**
-     * Sends a message from this node, or fails it as overloaded if the queue is full.
+     * Sends a message from this node, or fails it as overloaded if there is no room for it.
      *
      * @param cachedActivation the local activation that received the previous message to the same entity, if any
      * @return the activation that received this message, or null if it was not delivered locally
@@ -129,26 +130,33 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         }
         Activation activation = null;
         String rejectionReason = null;
+        Admission admission = Admission.ACCEPTED;
+        ShardHost localHost;
         int ticket = gate.enter();
         try {
             Target current = target;
-            ShardHost localHost = current == localTarget ? host : null;
+            localHost = current == localTarget ? host : null;
             if (localHost == null) {
                 rejectionReason = current.deliver(delivery);
             } else {
                 region.recordDelivery(delivery.entityId(), shard);
-                activation = cachedActivation != null && cachedActivation.deliver(delivery)
-                        ? cachedActivation
-                        : localHost.deliver(delivery);
+                activation = localHost.findOpenActivation(delivery.entityId(), cachedActivation);
+                admission = localHost.admit(delivery, activation);
+                if (admission == Admission.ACCEPTED) {
+                    activation = localHost.deliver(delivery, activation);
+                }
             }
         } finally {
             gate.exit(ticket);
         }
+        String refusal = null;
         if (rejectionReason != null) {
-            String message = failAsOverloaded(delivery, rejectionReason);
-            if (delivery.replyTo().isOneWay()) {
-                throw new Overloaded(message);
-            }
+            refusal = failAsOverloaded(delivery, rejectionReason);
+        } else if (localHost != null && admission != Admission.ACCEPTED) {
+            refusal = localHost.refuse(delivery, admission);
+        }
+        if (refusal != null && delivery.replyTo().isOneWay()) {
+            throw new Overloaded(refusal);
         }
         return activation;
     }
@@ -163,8 +171,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             ShardHost localHost = host;
             if (localHost != null && localHost.epoch() == epoch) {
                 region.recordDelivery(delivery.entityId(), shard);
-                localHost.deliver(delivery);
-                return Admission.ACCEPTED;
+                return localHost.deliverFromRemote(delivery);
             }
         } finally {
             gate.exit(ticket);
@@ -175,6 +182,38 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                         ReplyStatus.NOT_OWNER,
                         delivery.label() + " moved to another node before it received this request; nothing was done");
         return Admission.ACCEPTED;
+    }
+
+    /** Returns whether a request would be admitted now. A shard that is not hosted here has no reason to pause it. */
+    Admission admit(RequestDelivery delivery) {
+        ShardHost current = host;
+        return current == null
+                ? Admission.ACCEPTED
+                : current.admit(delivery, current.findOpenActivation(delivery.entityId(), null));
+    }
+
+    /** Holds a request that the shard's previous owner has not handled, ahead of those that were never sent. */
+    synchronized void takeBack(NodeId formerOwner, long epoch, RequestDelivery delivery) {
+        if (target instanceof RemoteTarget remote && remote.owner().equals(formerOwner) && remote.epoch() == epoch) {
+            applyOutputs(route.onShardReleased(formerOwner, epoch, System.nanoTime())); // Its drain request was lost.
+        }
+        if (target != holdTarget) {
+            target.deliverHeld(delivery);
+            return;
+        }
+        if (heldMessages.isEmpty()) {
+            heldSinceNanos = System.nanoTime();
+        }
+        heldMessages.addHandedBack(delivery);
+        applyOutputs(route.onMessageHeld(System.nanoTime()));
+    }
+
+    /** Passes a sender's confirmation that it has its requests back to the owner actor. */
+    void onHandBackConfirmed(NodeId from, int stream, long epoch) {
+        ShardHost stopping = stoppingHost;
+        if (stopping != null && stopping.epoch() == epoch) {
+            stopping.ownerActor().tell(new ShardOwnerActor.HandBackConfirmed(from, stream), ActorRef.noSender());
+        }
     }
 
     /**
@@ -214,7 +253,8 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     void onMemberRemoved(NodeId node) {
         updateRoute(() -> route.onMemberRemoved(node, System.nanoTime()));
-        ShardHost current = host;
+        ShardHost serving = host;
+        ShardHost current = serving == null ? stoppingHost : serving;
         if (current != null) {
             current.ownerActor().tell(new ShardOwnerActor.MemberRemoved(node), ActorRef.noSender());
         }
@@ -226,9 +266,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             if (heldMessages.isEmpty()) {
                 return List.of();
             }
-            int before = heldMessages.size();
-            heldMessages.removeIf(delivery -> delivery.replyTo().isFinished());
-            region.heldMessagePermits().release(before - heldMessages.size());
+            heldMessages.removeFinished();
             return heldMessages.isEmpty() ? route.onHeldQueueEmptied() : route.tick(nowNanos);
         });
     }
@@ -261,6 +299,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     void detachHost(ShardHost stopping) {
         updateRoute(() -> {
             if (host == stopping) {
+                stoppingHost = stopping;
                 host = null;
                 unflushedSenders = List.of();
             }
@@ -268,6 +307,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         });
         gate.afterGracePeriod(
                 () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
+    }
+
+    synchronized long heldTellCount() {
+        return heldMessages.tellCount();
     }
 
     boolean isHosted() {
@@ -336,6 +379,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /** Called after the last entity and the owner actor have stopped. */
     void onShardStopped() {
+        stoppingHost = null;
         recordHandOffResult(EntityStep.Result.SUCCESS);
     }
 
@@ -375,10 +419,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         Target next = output.owner().equals(region.node().self())
                 ? localTarget
                 : new RemoteTarget(this, region.node().streamsTo(output.owner()), output.owner(), output.epoch());
-        region.heldMessagePermits().release(heldMessages.size());
-        for (RequestDelivery delivery = heldMessages.poll(); delivery != null; delivery = heldMessages.poll()) {
-            next.deliverHeld(delivery);
-        }
+        heldMessages.drainTo(next::deliverHeld);
         target = next;
     }
 
@@ -408,16 +449,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             if (target != holdTarget) {
                 return target.deliver(delivery);
             }
-            if (!region.heldMessagePermits().tryAcquire()) {
+            if (!heldMessages.offer(delivery)) {
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"
                         : "the owner of shard " + shard
                                 + " is not known yet, and the limit of held messages is reached";
             }
-            if (heldMessages.isEmpty()) {
+            if (heldMessages.size() == 1) {
                 heldSinceNanos = System.nanoTime();
             }
-            heldMessages.add(delivery);
             applyOutputs(route.onMessageHeld(System.nanoTime()));
             return null;
         }

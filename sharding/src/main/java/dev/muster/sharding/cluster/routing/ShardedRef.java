@@ -13,6 +13,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -23,6 +24,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
@@ -232,19 +234,19 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
-        Object payload;
+        EntityTypeContext type = gateway.typeContext();
+        RequestDelivery content;
         try {
-            payload = fixedBody == null
-                    ? gateway.typeContext().toLocalPayload(request)
-                    : gateway.typeContext().requireFits(request, fixedBody);
+            content = fixedBody == null
+                    ? type.toDelivery(id, request, ReplyTo.IGNORE, key, trace)
+                    : new RequestDelivery(
+                            type.typeName(), id, type.requireFits(request, fixedBody), ReplyTo.IGNORE, key, trace);
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
-        if (!pending.isFinished()) {
-            RequestDelivery delivery =
-                    new RequestDelivery(gateway.typeContext().typeName(), id, payload, pending, key, trace);
-            pending.setDelivery(delivery);
+        RequestDelivery delivery = content.withReplyTo(pending);
+        if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (sender == null) {
                 send(delivery);
             } else {
@@ -268,10 +270,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
-        Object payload = gateway.typeContext().toLocalPayload(request);
         String trace = gateway.observer().traceTell(id, request.getClass());
-        RequestDelivery delivery =
-                new RequestDelivery(gateway.typeContext().typeName(), id, payload, gateway.tellRetrier(), null, trace);
+        RequestDelivery delivery = gateway.typeContext().toDelivery(id, request, gateway.tellRetrier(), null, trace);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }

@@ -233,7 +233,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     /** Returns the other members that host an entity type and are up and reachable. */
-    private List<Member> otherAvailableHosts(String typeName) {
+    List<Member> otherAvailableHosts(String typeName) {
         CurrentClusterState state = cluster.state();
         Set<Member> unreachable = state.getUnreachable();
         List<Member> hosts = new ArrayList<>();
@@ -344,9 +344,48 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     @Override
+    public Admission admit(RequestDelivery delivery) {
+        EntityRegion region = regions.get(delivery.entityType());
+        return region == null
+                ? Admission.ACCEPTED
+                : region.router(delivery.entityId()).admit(delivery);
+    }
+
+    @Override
     public void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
         router(flushMarker.entityType(), flushMarker.shard())
                 .ifPresent(router -> router.onFlushMarker(from, stream, flushMarker));
+    }
+
+    @Override
+    public void onHandedBack(NodeId from, StreamItem.HandedBack request) {
+        router(request.delivery().entityType(), request.shard()).ifPresent(router -> {
+            RequestDelivery delivery = request.isTell()
+                    ? request.delivery().withReplyTo(router.region().tellRetrier())
+                    : asks.takeBack(request.correlationId());
+            if (delivery != null) {
+                gracefulLeave.onRequestTakenBack();
+                router.takeBack(from, request.epoch(), delivery);
+            }
+        });
+    }
+
+    @Override
+    public void onHandBackMarker(NodeId from, int stream, StreamItem.HandBackMarker marker) {
+        if (marker.isEcho()) {
+            router(marker.entityType(), marker.shard())
+                    .ifPresent(router -> router.onHandBackConfirmed(from, stream, marker.epoch()));
+        } else {
+            streamsTo(from)
+                    .send(
+                            stream,
+                            new StreamItem.HandBackMarker(marker.entityType(), marker.shard(), marker.epoch(), true));
+        }
+    }
+
+    @Override
+    public void onLeaving(NodeId node) {
+        gracefulLeave.onOtherLeaving(node);
     }
 
     @Override
@@ -497,6 +536,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         regions.values().forEach(region -> region.routers().forEach(router -> router.onMemberRemoved(node)));
         handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
         transport.onNodeRemoved(node);
+        gracefulLeave.onMemberRemoved(node);
     }
 
     GracefulLeave gracefulLeave() {

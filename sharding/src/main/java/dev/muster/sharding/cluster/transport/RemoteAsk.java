@@ -4,16 +4,16 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** The reply target for an ask from another node. It sends the reply on a stream to that node. Thread safe. */
-public final class RemoteAsk implements ReplyTo {
+public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     private final OutboundStream replyStream;
     private final long correlationId;
     private final long timeoutMillis;
@@ -56,6 +56,33 @@ public final class RemoteAsk implements ReplyTo {
     public long remainingMillis() {
         long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedNanos);
         return timeoutMillis < 0 ? timeoutMillis : Math.max(0, timeoutMillis - waitedMillis);
+    }
+
+    @Override
+    public boolean hasExpired() {
+        return remainingMillis() == 0;
+    }
+
+    @Override
+    public long timeoutMillis() {
+        return timeoutMillis;
+    }
+
+    @Override
+    public NodeId from() {
+        return replyStream.receiver().node();
+    }
+
+    @Override
+    public int stream() {
+        return replyStream.number();
+    }
+
+    @Override
+    public void handBack(int shard, long epoch, RequestDelivery delivery) {
+        if (isAnswered.compareAndSet(false, true)) {
+            replyStream.enqueue(new StreamItem.HandedBack(shard, epoch, delivery.withoutContent(), correlationId));
+        }
     }
 
     @Override

@@ -27,7 +27,7 @@ public final class DeferredReplies {
         if (delivery.replyTo().isOneWay()) {
             return;
         }
-        DeferredRequest request = new DeferredRequest(delivery, requestType);
+        DeferredRequest request = new DeferredRequest(delivery.withoutContent(), requestType);
         pending.add(request);
         replies.add(request);
     }

@@ -19,11 +19,13 @@ import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -74,8 +76,7 @@ public final class Activation extends EntityMailbox {
         try {
             if (message instanceof RecentOutcomes.Entry outcome) {
                 shard().recentOutcomes().onQueuePassed(outcome);
-            } else if (!(message instanceof RequestDelivery delivery
-                    && shard().recentOutcomes().tryAnswer(delivery))) {
+            } else if (!(message instanceof RequestDelivery delivery && tryTakeWithoutHandler(delivery))) {
                 dispatch(message);
             }
             if (queueIfPresent() != null) {
@@ -86,6 +87,42 @@ public final class Activation extends EntityMailbox {
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             perform(lifecycle().abort(), thrown);
         }
+        if (!lifecycle().isWaitingForStore()) {
+            onInputEnded();
+            releaseActivationCharge();
+        }
+        updateCharge();
+    }
+
+    /** Answers a copy of a request that has an outcome, or hands a request back behind those that are still queued. */
+    private boolean tryTakeWithoutHandler(RequestDelivery delivery) {
+        onRequestReceived(delivery);
+        if (shard().recentOutcomes().tryAnswer(delivery)) {
+            return true;
+        }
+        Predicate<RequestDelivery> tryHandBack = handBackQueued();
+        return tryHandBack != null && tryHandBack.test(delivery);
+    }
+
+    /** If the shard is handing its requests back, does that with the queued ones and returns their recipient. */
+    private @Nullable Predicate<RequestDelivery> handBackQueued() {
+        Predicate<RequestDelivery> tryHandBack = shard().handBack();
+        InputQueue queue = queueIfPresent();
+        if (tryHandBack != null && queue != null) {
+            queue.handBack(tryHandBack);
+        }
+        return tryHandBack;
+    }
+
+    /**
+     * Passivates an entity that has only inputs of its own left when its shard has to move. Each could cause the next,
+     * so its queue might never be empty. Returns whether the entity can take another input.
+     */
+    private boolean continuesDuringHandOff() {
+        if (handBackQueued() != null && !conditions.hasQueuedRequests() && !conditions.hasQueuedWork()) {
+            perform(lifecycle().onQueueDrained());
+        }
+        return lifecycle().canUnstash();
     }
 
     private void dispatch(Object message) {
@@ -139,7 +176,8 @@ public final class Activation extends EntityMailbox {
 
     /** Handles the waiting messages for as long as the entity is ready. The backlog is older than the stash. */
     private void drainQueue() {
-        for (InputQueue queue = queueIfPresent(); queue != null && lifecycle().canUnstash(); queue = queueIfPresent()) {
+        for (InputQueue queue = queueIfPresent(); queue != null && continuesDuringHandOff(); queue = queueIfPresent()) {
+            updateCharge();
             RequestDelivery unblocked = isActive() ? queue.pollBacklog() : null;
             Object stashed = unblocked == null ? queue.stash().poll() : null;
             if (unblocked != null) {
@@ -186,7 +224,7 @@ public final class Activation extends EntityMailbox {
     private void perform(Output output, @Nullable Object subject) {
         switch (output) {
             case HANDLE -> handleInOrder(Objects.requireNonNull(subject));
-            case FINISH_INPUT -> finishInput();
+            case FINISH_INPUT -> finishInput(subject instanceof Input.Poll);
             case STASH -> getOrCreateQueue().stashOrRefuse(Objects.requireNonNull(subject));
             case REFUSE_AS_STOPPED -> rejector().rejectStopped((RequestDelivery) Objects.requireNonNull(subject));
             case REFUSE_DURING_BACKOFF -> refuseDuringBackoff(subject);
@@ -258,7 +296,7 @@ public final class Activation extends EntityMailbox {
             case SCHEDULE_END_OF_BACKOFF -> tellAfterBackoff(Control.END_BACKOFF);
             case SCHEDULE_LEASE_CHECK -> tellAfter(LEASE_CHECK_INTERVAL, Control.CHECK_LEASE);
 
-            case ABORT_LONG_RECOVERY -> storage.abortLongRecovery();
+            case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (evictionEntry == null || !entities().tryCancelEviction(evictionEntry)) {
                     perform(lifecycle().onEvictionConfirmed(conditions));
@@ -286,22 +324,29 @@ public final class Activation extends EntityMailbox {
             if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
                 requireInstance().getOrCreateRelay().sendPending();
             }
-        } else if (queue == null
-                || !(message instanceof RequestDelivery delivery
-                        && delivery.isFromCaller()
-                        && !requireInstance().isParked(delivery)
-                        && queue.tryQueueBehindBlocked(delivery))) {
+        } else if (!(message instanceof RequestDelivery delivery)
+                || delivery.key() instanceof WatchKey
+                || requireInstance().isParked(delivery)) {
+            handle(message);
+        } else if (!(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
+                && tryStart(delivery)) {
             handle(message);
         }
     }
 
     private void handle(Object message) {
         host.dispatcher().dispatch(requireInstance(), message);
-        perform(lifecycle().onInputHandled());
+        // A watched entity would otherwise never back off.
+        boolean isPoll = isOnFailureStreak && Inputs.classOf(message) instanceof Input.Poll;
+        perform(lifecycle().onInputHandled(), isPoll ? Input.Poll.POLL : null);
     }
 
-    private void finishInput() {
-        endFailureStreak();
+    private void finishInput(boolean isPoll) {
+        onInputEnded();
+        releaseActivationCharge();
+        if (!isPoll) {
+            endFailureStreak();
+        }
         requireInstance().storeDeferredReplies();
     }
 
@@ -403,6 +448,13 @@ public final class Activation extends EntityMailbox {
         perform(lifecycle().onStartFailed(cause instanceof NotOwner, conditions), cause);
     }
 
+    /** Queued requests would fail with the recovery, so it continues until they can be handed back. */
+    private void abortLongRecovery() {
+        if (handBackQueued() != null || !conditions.hasQueuedRequests()) {
+            storage.abortLongRecovery();
+        }
+    }
+
     private void completeErasure() {
         try {
             requireInstance().onErased();
@@ -461,6 +513,11 @@ public final class Activation extends EntityMailbox {
 
     @Override
     void onMailboxClosed() {
+        InputQueue left = removeQueue();
+        if (left != null) {
+            entities().counters().undeliveredRequests.add(left.stash().count(Piped.class::isInstance));
+        }
+        updateCharge();
         host.onClosed().accept(this);
     }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A blocked one-way request is dropped when the backlog has made no progress for the type's ask timeout.
  *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead
  *       of it fail. This keeps an entity readable while one of its receivers is down.
- *   <li>When the shard moves, blocked requests fail after a short grace period.
+ *   <li>When the shard moves, blocked requests that cannot be handed back fail after a short grace period.
  * </ul>
  *
  * <p>{@code once} sends a request as a series of short attempts. Its position is reserved between two attempts.
@@ -52,7 +53,6 @@ final class Backlog {
     static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final long askTimeoutNanos;
-    private final int maxRequests;
     private final BiConsumer<RequestDelivery, String> onFailure;
     private final Set<Entry> queue = new LinkedHashSet<>();
     private final Set<Entry> asks = new LinkedHashSet<>();
@@ -75,6 +75,7 @@ final class Backlog {
     /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
     private @Nullable Entry urgentAsk;
 
+    private long bytes;
     private boolean isClosing;
     private long closesAtNanos;
 
@@ -110,14 +111,13 @@ final class Backlog {
      * @param askTimeout applies to one-way requests, and to asks whose timeout is unknown
      * @param onFailure receives each request that is removed unhandled, with the error text for its caller
      */
-    Backlog(Duration askTimeout, int maxRequests, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
+    Backlog(Duration askTimeout, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
         this.askTimeoutNanos = askTimeout.toNanos();
-        this.maxRequests = maxRequests;
         this.onFailure = onFailure;
         this.lastProgressNanos = nowNanos;
     }
 
-    /** Queues a request. Returns false if there is no room for it. */
+    /** Queues a request. Returns false if it is an ask and too many are waiting. */
     boolean add(RequestDelivery delivery, long nowNanos) {
         if (delivery.key() instanceof IdempotencyKey key && overtakenKeys.remove(key.text()) != null) {
             failOvertaken(new Entry(delivery));
@@ -128,13 +128,14 @@ final class Backlog {
             if (!earlier.isReserved) {
                 fail(earlier, "; the same key has been sent again");
             }
+            bytes += delivery.estimatedBytes() - earlier.delivery.estimatedBytes();
             earlier.delivery = delivery;
             earlier.isReserved = false;
             earlier.expiresAtNanos = nowNanos + expiresInNanos(delivery);
             return true;
         }
         boolean isAsk = !delivery.replyTo().isOneWay();
-        if (queue.size() >= maxRequests || (isAsk && asks.size() >= Stash.MAX_REQUESTS)) {
+        if (isAsk && asks.size() >= Stash.MAX_REQUESTS) {
             return false;
         }
         Entry entry = new Entry(delivery);
@@ -142,6 +143,7 @@ final class Backlog {
         entry.expiresAtNanos = nowNanos + expiresInNanos(delivery);
         entry.urgentAtNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
         queue.add(entry);
+        bytes += delivery.estimatedBytes();
         if (isAsk) {
             asks.add(entry);
         }
@@ -244,6 +246,20 @@ final class Backlog {
         return waiting;
     }
 
+    /** Offers each waiting request to {@code tryTake}, in order, and removes those that it has taken. */
+    void removeIf(Predicate<RequestDelivery> tryTake) {
+        for (Entry entry : List.copyOf(queue)) {
+            if (entry != running && !entry.isReserved && tryTake.test(entry.delivery)) {
+                remove(entry);
+            }
+        }
+    }
+
+    /** Returns the estimated size of the requests. */
+    long bytes() {
+        return bytes;
+    }
+
     /** Returns the number of requests that are waiting, not counting the one being handled. */
     int size() {
         return queue.size() - (running == null ? 0 : 1);
@@ -302,7 +318,7 @@ final class Backlog {
     }
 
     private void remove(Entry entry) {
-        queue.remove(entry);
+        bytes -= queue.remove(entry) ? entry.delivery.estimatedBytes() : 0;
         asks.remove(entry);
         byKey.remove(entry.key());
         running = running == entry ? null : running;

@@ -770,6 +770,8 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         }
         encodedWrite = null;
         observation.recordWriteSize(encoded.bytes());
+        mailbox.onWriteStarted((long) encoded.bytes()
+                + (currentInput instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0));
         if (watchers != null) {
             watchers.onWriteStarted(encoded.journalEntries());
         }

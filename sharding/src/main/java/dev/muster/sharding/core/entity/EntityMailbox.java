@@ -18,14 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
  */
-abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Client {
+abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
     private final ShardContext shard;
-    private final LocalEntities entities;
     private final String id;
     private final Lifecycle lifecycle = new Lifecycle();
-
-    /** Null while no message is waiting. */
-    private @Nullable InputQueue queue;
 
     /** Null until the handler of a stored message has failed. */
     private @Nullable FailedMessages failedMessages;
@@ -41,18 +37,11 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
 
     private int uses;
 
-    /**
-     * The value of {@link #uses} when the mailbox was last drained, minus the stashed requests. The difference from
-     * {@link #uses} estimates the queue length.
-     */
-    private int usesAtLastDrain;
-
     EntityMailbox(ShardContext shard, String id) {
-        super(shard.entities().executor());
+        super(shard.entities(), id);
         this.shard = shard;
-        this.entities = shard.entities();
         this.id = id;
-        this.lastUsedNanos = entities.coarseNanos();
+        this.lastUsedNanos = entities().coarseNanos();
     }
 
     @Override
@@ -62,12 +51,12 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
 
     @Override
     public final String entityType() {
-        return entities.typeContext().typeName();
+        return entities().typeContext().typeName();
     }
 
     @Override
     public final String node() {
-        return entities.nodeAddress();
+        return entities().nodeAddress();
     }
 
     @Override
@@ -79,12 +68,8 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
         return shard;
     }
 
-    final LocalEntities entities() {
-        return entities;
-    }
-
     final Platform platform() {
-        return entities.platform();
+        return entities().platform();
     }
 
     final Lifecycle lifecycle() {
@@ -99,30 +84,11 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
         return lifecycle.isWriting();
     }
 
-    /**
-     * Enqueues a request, or rejects it if the mailbox is full. Returns false if the mailbox is closed. Thread safe.
-     */
-    public final boolean deliver(RequestDelivery delivery) {
+    /** Enqueues a request, whether or not there is room. Returns false if the mailbox is closed. Thread safe. */
+    final boolean deliver(RequestDelivery delivery) {
         markUsed();
         uses++;
-        if (uses - usesAtLastDrain > entities.maxQueuedRequests() && !isIdle()) {
-            rejectOverloaded(delivery);
-            return true;
-        }
         return tell(delivery);
-    }
-
-    /**
-     * Rejects an ask on another thread, because completing it may run user callbacks. The calling thread is inside the
-     * shard's gate, and a hand-off waits for it to exit.
-     */
-    private void rejectOverloaded(RequestDelivery delivery) {
-        Runnable rejection = () -> entities.rejector().rejectOverloaded(delivery, entities.maxQueuedRequests());
-        if (delivery.replyTo().isOneWay()) {
-            rejection.run();
-        } else {
-            entities.executor().execute(rejection);
-        }
     }
 
     /**
@@ -135,12 +101,12 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
 
     /** Enqueues a message after a delay. */
     final Cancellable tellAfter(Duration delay, Object message) {
-        return entities.scheduleOnce(delay, () -> tell(message));
+        return entities().scheduleOnce(delay, () -> tell(message));
     }
 
     /** Restarts the idle timeout. Thread safe. */
     final void markUsed() {
-        lastUsedNanos = entities.coarseNanos();
+        lastUsedNanos = entities().coarseNanos();
     }
 
     @Override
@@ -154,38 +120,17 @@ abstract class EntityMailbox extends MailboxRunner implements EntityStorage.Clie
     }
 
     @Override
-    final void beforeDrain() {
-        usesAtLastDrain = uses - (queue == null ? 0 : queue.stash().requestCount());
-    }
-
-    @Override
     final boolean canCloseWhenEmpty() {
         return lifecycle.phase() == Phase.INACTIVE;
-    }
-
-    final @Nullable InputQueue queueIfPresent() {
-        return queue;
-    }
-
-    final InputQueue getOrCreateQueue() {
-        if (queue == null) {
-            queue = new InputQueue(this, entities);
-        }
-        return queue;
-    }
-
-    final @Nullable InputQueue removeQueue() {
-        InputQueue removed = queue;
-        queue = null;
-        return removed;
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
     final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
         RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply);
         tell(outcome);
+        InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.stash().removeAnswered(shard.recentOutcomes()::tryAnswer);
+            queue.stash().removeIf(shard.recentOutcomes()::tryAnswer);
         }
         return outcome;
     }

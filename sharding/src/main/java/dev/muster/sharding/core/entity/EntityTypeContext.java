@@ -14,8 +14,11 @@ import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +70,24 @@ public record EntityTypeContext(
         return protocol.isImmutableRequest(request.getClass()) && SizeEstimator.isCertainlySmall(request)
                 ? request
                 : encodeRequest(request);
+    }
+
+    /** Creates the delivery of a request, with the payload that {@link #toLocalPayload} describes. */
+    public RequestDelivery toDelivery(
+            String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key, String trace) {
+        int bytes = protocol.isImmutableRequest(request.getClass())
+                ? SizeEstimator.bytesIfSmall(request)
+                : SizeEstimator.NOT_SMALL;
+        return bytes == SizeEstimator.NOT_SMALL
+                ? new RequestDelivery(typeName(), entityId, encodeRequest(request), replyTo, key, trace)
+                : new RequestDelivery(
+                        typeName(),
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        bytes / 2); // Most text takes one byte per character, not three.
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -19,6 +20,11 @@ final class InputQueue {
     /** Null if no request is blocked. */
     private @Nullable Backlog backlog;
 
+    private long chargedBacklogBytes;
+
+    /** Whether the requests have been offered for a hand-back. Any that remain or arrive later have been declined. */
+    private boolean isHandedBack;
+
     InputQueue(MailboxRunner mailbox, LocalEntities entities) {
         this.mailbox = mailbox;
         this.entities = entities;
@@ -35,6 +41,43 @@ final class InputQueue {
     /** Thread safe; the result may be stale. */
     boolean hasBacklog() {
         return backlog != null;
+    }
+
+    /** Thread safe; the result may be stale. */
+    int requestCount(boolean includesBacklog) {
+        Backlog current = includesBacklog ? backlog : null;
+        return stash.requestCount() + (current == null ? 0 : current.size());
+    }
+
+    /** Returns the estimated size of the requests. Thread safe; the result may be stale. */
+    long bytes(boolean includesBacklog) {
+        return stash.bytes() + (includesBacklog ? chargedBacklogBytes : 0);
+    }
+
+    void updateBacklogCharge() {
+        setBacklogCharge(backlog == null ? 0 : backlog.bytes());
+    }
+
+    void releaseBacklogCharge() {
+        setBacklogCharge(0);
+    }
+
+    private void setBacklogCharge(long bytes) {
+        if (bytes != chargedBacklogBytes) {
+            entities.budget().charge(MemoryUse.BLOCKED, bytes - chargedBacklogBytes);
+            chargedBacklogBytes = bytes;
+        }
+    }
+
+    /** Removes the requests that {@code tryHandBack} takes, oldest first. Does nothing the second time. */
+    void handBack(Predicate<RequestDelivery> tryHandBack) {
+        if (!isHandedBack) {
+            isHandedBack = true;
+            if (backlog != null) {
+                backlog.removeIf(tryHandBack);
+            }
+            stash.removeIf(tryHandBack);
+        }
     }
 
     boolean hasRequests() {
@@ -61,10 +104,7 @@ final class InputQueue {
     void block(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {
             backlog = new Backlog(
-                    entities.typeContext().settings().askTimeout(),
-                    entities.maxQueuedRequests(),
-                    entities.rejector()::rejectExpired,
-                    nowNanos());
+                    entities.typeContext().settings().askTimeout(), entities.rejector()::rejectExpired, nowNanos());
             backlog.add(delivery, nowNanos());
             scheduleTick(backlog);
         }

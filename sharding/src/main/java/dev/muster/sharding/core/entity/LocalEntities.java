@@ -43,6 +43,7 @@ public final class LocalEntities {
     private final EntityTypeContext typeContext;
     private final TypeStorage storage;
     private final MemoryBudget budget;
+    private final LateAsks lateAsks;
     private final BooleanSupplier hasLease;
     private final String nodeAddress;
     private final EntityTypeObserver observer;
@@ -81,12 +82,13 @@ public final class LocalEntities {
         this.typeContext = typeContext;
         this.storage = typeContext.createStorage();
         this.budget = budget;
+        this.lateAsks = new LateAsks(platform::nanoTime);
         this.hasLease = hasLease;
         this.counters = ShardingStats.of(system);
         this.maxQueuedRequests =
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
-        this.rejector = new RequestRejector(counters, restartTracker, platform);
+        this.rejector = new RequestRejector(counters, budget, restartTracker, platform);
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
@@ -110,6 +112,10 @@ public final class LocalEntities {
     /** Returns the source of timers and spans for this entity type. */
     public EntityTypeObserver observer() {
         return observer;
+    }
+
+    LateAsks lateAsks() {
+        return lateAsks;
     }
 
     MemoryBudget budget() {

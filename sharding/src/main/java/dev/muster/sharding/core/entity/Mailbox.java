@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,11 @@ class Mailbox {
         private final Object message;
         private @Nullable MessageNode next;
 
+        /** The requests in this node and the earlier ones of its stack, and their estimated size. */
+        private int stackedRequests;
+
+        private long stackedBytes;
+
         private MessageNode(Object message) {
             this.message = message;
         }
@@ -52,26 +58,50 @@ class Mailbox {
         MessageNode next() {
             return next;
         }
+
+        int stackedRequests() {
+            return stackedRequests;
+        }
+
+        long stackedBytes() {
+            return stackedBytes;
+        }
     }
 
     /** Adds a message. Thread safe. */
     final EnqueueResult enqueue(Object message) {
         MessageNode node = new MessageNode(message);
+        int bytes = message instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0;
         while (true) {
             MessageNode previous = head;
             if (previous == CLOSED) {
                 return EnqueueResult.CLOSED;
             }
             node.next = previous == IDLE ? null : previous;
+            long bytesBefore = previous == null ? 0 : previous.stackedBytes;
+            node.stackedRequests = (previous == null ? 0 : previous.stackedRequests) + Integer.signum(bytes);
+            node.stackedBytes = bytesBefore + bytes;
             if (HEAD.compareAndSet(this, previous, node)) {
+                onStackGrown(bytesBefore, bytesBefore + bytes);
                 return previous == IDLE ? EnqueueResult.NEEDS_SCHEDULING : EnqueueResult.ALREADY_SCHEDULED;
             }
         }
     }
 
-    /** Returns whether the mailbox is empty and its consumer is not scheduled. Thread safe; the result may be stale. */
-    final boolean isIdle() {
-        return head == IDLE;
+    /** Is called by a producer that has added a message. */
+    void onStackGrown(long fromBytes, long toBytes) {}
+
+    /** Is called by the consumer that has removed all messages. */
+    void onStackTaken(int requests, long bytes) {}
+
+    /** Thread safe; a mailbox never opens again. */
+    final boolean isClosed() {
+        return head == CLOSED;
+    }
+
+    /** Returns the top of the stack, which has the totals of all messages in it. Thread safe; may be stale. */
+    final @Nullable MessageNode peek() {
+        return head;
     }
 
     /**
@@ -80,6 +110,9 @@ class Mailbox {
      */
     final @Nullable MessageNode drain() {
         MessageNode latest = head == null ? null : (MessageNode) HEAD.getAndSet(this, null);
+        if (latest != null) {
+            onStackTaken(latest.stackedRequests, latest.stackedBytes);
+        }
         MessageNode first = null;
         while (latest != null) {
             MessageNode earlier = latest.next;

@@ -23,9 +23,6 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     /** Handles one message. Must not throw, or the mailbox would never be scheduled again. */
     abstract void receive(Object message);
 
-    /** Called just before all queued messages are removed from the mailbox. */
-    abstract void beforeDrain();
-
     /** Returns whether the runner has no state to keep, so that its mailbox may close once it is empty. */
     abstract boolean canCloseWhenEmpty();
 
@@ -51,20 +48,15 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     }
 
     private void processMessages() {
-        MessageNode next = remaining == null ? drainMailbox() : remaining;
+        MessageNode next = remaining == null ? drain() : remaining;
         for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
             receive(next.message());
-            next = next.next() == null ? drainMailbox() : next.next();
+            next = next.next() == null ? drain() : next.next();
         }
         remaining = next;
         if (next != null || !(canCloseWhenEmpty() ? tryCloseAndNotify() : trySetIdle())) {
             executor.execute(this);
         }
-    }
-
-    private @Nullable MessageNode drainMailbox() {
-        beforeDrain();
-        return drain();
     }
 
     private boolean tryCloseAndNotify() {

@@ -309,7 +309,7 @@ final class ParkedRequests {
             if (copies.size() == MAX_COPIES) {
                 copies.remove();
             }
-            copies.add(delivery);
+            copies.add(delivery.withoutContent());
             lastCopyNanos = mailbox.platform().nanoTime();
         }
 

@@ -94,6 +94,9 @@ final class RequestAdmission {
 
     private void rejectOverloaded(RequestDelivery delivery, String reason) {
         counters.overloads.increment();
+        if (delivery.replyTo().isOneWay()) {
+            rejector.logDroppedTell(reason);
+        }
         delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
     }
 

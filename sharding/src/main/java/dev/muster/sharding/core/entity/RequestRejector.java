@@ -5,6 +5,9 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -26,14 +29,16 @@ final class RequestRejector {
             "is not served here: this node has no lease, because too few members can reach it; ";
 
     private final ShardingStats counters;
+    private final MemoryBudget budget;
     private final RestartTracker restartTracker;
     private final Platform platform;
     private final AtomicLong nextDropLogNanos;
 
-    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
+    RequestRejector(ShardingStats counters, MemoryBudget budget, RestartTracker restartTracker, Platform platform) {
         this.platform = platform;
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
+        this.budget = budget;
         this.restartTracker = restartTracker;
     }
 
@@ -50,6 +55,11 @@ final class RequestRejector {
             return;
         }
         counters.undeliveredRequests.increment();
+        logDroppedTell(text);
+    }
+
+    /** Nobody else learns that a tell has failed. */
+    void logDroppedTell(String text) {
         long nowNanos = platform.nanoTime();
         long nextNanos = nextDropLogNanos.get();
         if (nowNanos - nextNanos >= 0
@@ -61,7 +71,12 @@ final class RequestRejector {
     /** Rejects a request to an active entity because its node has no lease. */
     void rejectNoLease(ReplyTo replyTo, String label, String outcome) {
         counters.fencedRequests.increment();
-        replyTo.fail(ReplyStatus.NOT_OWNER, label + " " + NO_LEASE_PREFIX + outcome);
+        String text = label + " " + NO_LEASE_PREFIX + outcome;
+        if (replyTo.isOneWay() && replyTo != ReplyTo.IGNORE) {
+            counters.undeliveredRequests.increment();
+            logDroppedTell(text);
+        }
+        replyTo.fail(ReplyStatus.NOT_OWNER, text);
     }
 
     /** Rejects a request to an inactive entity because its node has no lease. */
@@ -104,8 +119,51 @@ final class RequestRejector {
         reject(delivery, ReplyStatus.OVERLOADED, "has " + queuedRequests + " requests waiting");
     }
 
-    private static void reject(RequestDelivery delivery, ReplyStatus status, String reason) {
+    /**
+     * Refuses a request on arrival, and returns the reason. The caller of a tell has to throw it. Completing an ask may
+     * run user callbacks, so this must not be called inside the shard's gate.
+     */
+    String refuse(RequestDelivery delivery, Admission admission, int waitingRequests) {
+        counters.overloads.increment();
+        if (admission == Admission.TOO_LATE) {
+            counters.refusedLateAsks.increment();
+        } else {
+            budget.recordRefusal(admission == Admission.ACTIVATIONS_FULL ? MemoryUse.ACTIVATIONS : MemoryUse.QUEUED);
+        }
+        String message = delivery.label() + " " + describe(admission, waitingRequests);
+        if (delivery.isFromCaller()) {
+            delivery.replyTo().fail(ReplyStatus.OVERLOADED, message);
+        } else {
+            delivery.replyTo().requestRetry(delivery, message);
+        }
+        return message;
+    }
+
+    private static String describe(Admission admission, int waitingRequests) {
+        return switch (admission) {
+            case ENTITY_FULL -> "has " + waitingRequests + " requests waiting";
+            case QUEUES_FULL -> "is on a node whose memory budget has no room for this request";
+            case ACTIVATIONS_FULL -> "is on a node that is activating too many entities";
+            case TOO_LATE -> "has " + waitingRequests + " requests waiting, more than it can handle within the timeout";
+            case ACCEPTED -> throw new AssertionError("an accepted request was refused");
+        };
+    }
+
+    /** Fails an ask whose turn has come too late. */
+    void dropLate(RequestDelivery delivery) {
+        counters.droppedAsks.increment();
+        delivery.replyTo()
+                .fail(
+                        ReplyStatus.OVERLOADED,
+                        delivery.label()
+                                + " is overloaded, and the request has waited too long to be answered in time; nothing was done");
+    }
+
+    private void reject(RequestDelivery delivery, ReplyStatus status, String reason) {
         String message = delivery.label() + " " + reason;
+        if (delivery.replyTo().isOneWay()) {
+            logDroppedTell(message);
+        }
         if (delivery.key() == null) {
             delivery.replyTo().fail(status, message);
         } else { // The sender retries a keyed request until it has run.

@@ -2,7 +2,9 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ final class ShardContext {
     private volatile boolean isStopping;
     private volatile long stoppingSinceNanos;
     private volatile boolean isStopped;
+    private volatile @Nullable Predicate<RequestDelivery> handBack;
 
     ShardContext(LocalEntities entities, ActorRef ownerActor) {
         this.entities = entities;
@@ -57,6 +60,16 @@ final class ShardContext {
     void markStopping(long nowNanos) {
         stoppingSinceNanos = nowNanos;
         isStopping = true;
+    }
+
+    void startHandBack(Predicate<RequestDelivery> tryHandBack) {
+        handBack = tryHandBack;
+    }
+
+    /** Returns what takes the requests of a stopping shard, or null as long as its entities work off their queues. */
+    @Nullable
+    Predicate<RequestDelivery> handBack() {
+        return handBack;
     }
 
     void markStopped() {

@@ -2,11 +2,16 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.lifecycle.Input.Control;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
@@ -19,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * and all such threads have exited it, no request can activate another entity, and the active ones can be passivated.
  */
 public final class ShardHost {
+    /** Allowed under any budget, because an entity's first request may wait for another entity to start. */
+    private static final int MIN_PENDING_ACTIVATIONS = 8;
+
     private final LocalEntities entities;
     private final ShardContext shard;
     private final Activation.Host activationHost;
@@ -27,6 +35,9 @@ public final class ShardHost {
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
     private volatile Runnable onStopped = () -> {};
     private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
+
+    /** How long the entities of a stopping shard work off their queues before {@link #handBackQueues}. */
+    public static final Duration QUEUE_GRACE_PERIOD = Duration.ofSeconds(1);
 
     /** Sent to the owner actor when the stopping shard has no active entities left. */
     public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
@@ -76,7 +87,66 @@ public final class ShardHost {
         return ownerActor;
     }
 
-    /** Delivers a request to its entity, and returns the activation that accepted it. */
+    /**
+     * Returns the entity's open activation, if it has one.
+     *
+     * @param cached an earlier result for the same entity, which saves a lookup
+     */
+    public @Nullable Activation findOpenActivation(String entityId, @Nullable Activation cached) {
+        Activation found = cached == null || cached.isClosed() ? activations.get(entityId) : cached;
+        return found == null || found.isClosed() ? null : found;
+    }
+
+    /**
+     * Returns whether there is room and time for a request.
+     *
+     * @param activation the result of {@link #findOpenActivation}
+     */
+    public Admission admit(RequestDelivery delivery, @Nullable Activation activation) {
+        if (activation != null) {
+            return activation.admit(delivery);
+        }
+        MemoryBudget budget = entities.budget();
+        if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES
+                && !budget.hasRoom(MemoryUse.ACTIVATIONS, MeteredMailbox.ACTIVATION_BYTES, 0)) {
+            return Admission.ACTIVATIONS_FULL;
+        }
+        int bytes = delivery.estimatedBytes();
+        return bytes <= MeteredMailbox.ACTIVATION_BYTES || budget.hasRoom(MemoryUse.QUEUED, bytes, 0)
+                ? Admission.ACCEPTED
+                : Admission.QUEUES_FULL;
+    }
+
+    /**
+     * Fails a request that was not admitted, and returns the reason, which the sender of a tell has to throw. Must not
+     * be called inside the gate.
+     */
+    public String refuse(RequestDelivery delivery, Admission admission) {
+        Activation activation = activations.get(delivery.entityId());
+        return entities.rejector().refuse(delivery, admission, activation == null ? 0 : activation.waitingRequests());
+    }
+
+    /**
+     * Delivers a request from another node. An ask is refused if it is not admitted. A tell is queued in any case,
+     * because its sender would not learn of a refusal.
+     */
+    public Admission deliverFromRemote(RequestDelivery delivery) {
+        Activation activation = findOpenActivation(delivery.entityId(), null);
+        Admission admission = admit(delivery, activation);
+        if (admission == Admission.ACCEPTED || delivery.replyTo().isOneWay()) {
+            deliver(delivery, activation);
+        } else {
+            refuse(delivery, admission);
+        }
+        return admission;
+    }
+
+    /** Delivers a request whether or not there is room, and returns the activation that accepted it. */
+    public Activation deliver(RequestDelivery delivery, @Nullable Activation found) {
+        return found != null && found.deliver(delivery) ? found : deliver(delivery);
+    }
+
+    /** Like {@link #deliver(RequestDelivery, Activation)}, but looks up the activation. */
     public Activation deliver(RequestDelivery delivery) {
         while (true) {
             Activation activation = getOrCreateActivation(delivery.entityId());
@@ -144,6 +214,17 @@ public final class ShardHost {
         entities.onShardStopping(activations.values());
         activations.values().forEach(activation -> activation.tell(Control.PASSIVATE));
         notifyOwnerIfEmpty();
+    }
+
+    /**
+     * Ends the time that {@link #passivateAll} has given the entities for their queues. Each finishes its current input,
+     * offers its other requests to {@code tryHandBack} in order, and handles only those that it declines.
+     *
+     * @param tryHandBack thread safe; it must take either all or none of the requests from one sender
+     */
+    public void handBackQueues(Predicate<RequestDelivery> tryHandBack) {
+        shard.startHandBack(tryHandBack);
+        activations.values().forEach(activation -> activation.tell(Control.PASSIVATE));
     }
 
     private void onActivationClosed(Activation activation) {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers an entity's messages, in order, while it recovers or writes. Once {@value #MAX_REQUESTS} requests are
- * buffered, further asks are rejected. A tell is always accepted, because its sender would not learn of a rejection;
- * the mailbox's limit still applies to both. The entity's internal messages are bounded at their source: one for each
+ * buffered, further asks are rejected. Polls are counted separately. A tell is always accepted, because its sender
+ * would not learn of a rejection; the memory budget applies to all. The entity's internal messages are bounded at their source: one for each
  * timer, and one for each pending pipe. Not thread safe: the entity's activation owns it.
  */
 final class Stash {
@@ -18,14 +19,17 @@ final class Stash {
 
     private final Queue<Object> messages = new ArrayDeque<>();
     private int requestCount;
+    private int pollCount;
+    private long bytes;
 
     /** Adds a message. Returns false if it is an ask and the stash is full, in which case the caller must reject it. */
     boolean offer(Object message) {
         if (message instanceof RequestDelivery delivery) {
-            if (requestCount >= MAX_REQUESTS && !delivery.replyTo().isOneWay()) {
+            int sameKind = delivery.key() instanceof WatchKey ? pollCount : requestCount - pollCount;
+            if (sameKind >= MAX_REQUESTS && !delivery.replyTo().isOneWay()) {
                 return false;
             }
-            requestCount++;
+            count(delivery, 1);
         }
         return messages.add(message);
     }
@@ -34,21 +38,41 @@ final class Stash {
     @Nullable
     Object poll() {
         Object next = messages.poll();
-        if (next instanceof RequestDelivery) {
-            requestCount--;
+        if (next instanceof RequestDelivery delivery) {
+            count(delivery, -1);
         }
         return next;
     }
 
-    /** Offers each request to {@code tryAnswer}, and removes those that it has answered. */
-    void removeAnswered(Predicate<RequestDelivery> tryAnswer) {
-        int before = messages.size();
-        messages.removeIf(message -> message instanceof RequestDelivery delivery && tryAnswer.test(delivery));
-        requestCount -= before - messages.size();
+    /** Offers each request to {@code tryTake}, in order, and removes those that it has taken. */
+    void removeIf(Predicate<RequestDelivery> tryTake) {
+        for (int left = messages.size(); left > 0; left--) {
+            Object next = messages.remove();
+            if (next instanceof RequestDelivery delivery && tryTake.test(delivery)) {
+                count(delivery, -1);
+            } else {
+                messages.add(next);
+            }
+        }
+    }
+
+    private void count(RequestDelivery delivery, int sign) {
+        requestCount += sign;
+        pollCount += delivery.key() instanceof WatchKey ? sign : 0;
+        bytes += (long) sign * delivery.estimatedBytes();
+    }
+
+    /** Returns the estimated size of the stashed requests. */
+    long bytes() {
+        return bytes;
     }
 
     boolean isEmpty() {
         return messages.isEmpty();
+    }
+
+    long count(Predicate<Object> condition) {
+        return messages.stream().filter(condition).count();
     }
 
     boolean anyMatch(Predicate<Object> condition) {

@@ -78,6 +78,11 @@ public final class Lifecycle {
         return phase == Phase.WRITING || phase == Phase.ERASING || phase == Phase.UNREGISTERING;
     }
 
+    /** Returns whether a start, a write or an erasure is in progress. */
+    public boolean isWaitingForStore() {
+        return isWriting() || phase == Phase.REGISTERING || phase == Phase.RECOVERING;
+    }
+
     /** Returns whether stashed messages can be passed to {@link #receive} without being stashed again. */
     public boolean canUnstash() {
         return phase == Phase.ACTIVE || phase == Phase.BACKING_OFF;

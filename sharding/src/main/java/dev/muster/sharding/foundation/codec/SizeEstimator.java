@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * obey the same limit as a remote one.
  */
 public final class SizeEstimator {
+    public static final int NOT_SMALL = -1;
+
     /** Far enough below the lowest message size limit to leave room for the fixed-size parts. */
     private static final int MAX_SMALL_BYTES = 2048;
 
@@ -40,10 +42,16 @@ public final class SizeEstimator {
      * out.
      */
     public static boolean isCertainlySmall(@Nullable Object value) {
+        return bytesIfSmall(value) != NOT_SMALL;
+    }
+
+    /** Returns a bound on the parts of variable size, or {@link #NOT_SMALL} if the value is not certainly small. */
+    public static int bytesIfSmall(@Nullable Object value) {
         try {
-            return estimateBytes(value, 0) <= MAX_SMALL_BYTES;
+            long bytes = estimateBytes(value, 0);
+            return bytes <= MAX_SMALL_BYTES ? (int) bytes : NOT_SMALL;
         } catch (IllegalStateException accessorThrew) {
-            return false; // Encoding the value reports the failure.
+            return NOT_SMALL; // Encoding the value reports the failure.
         }
     }
 

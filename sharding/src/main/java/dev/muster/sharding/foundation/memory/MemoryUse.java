@@ -7,8 +7,8 @@ public enum MemoryUse {
     /** Requests that wait for their entity, and the writes in progress. */
     QUEUED,
     /**
-     * Requests that wait for a full outbox, an erasure or a deferred reply. They are separate, so that they cannot
-     * crowd out the messages that they wait for.
+     * Requests that wait for a full outbox or an erasure. They are separate, so that they cannot crowd out the messages
+     * that they wait for.
      */
     BLOCKED,
     /** Entities that are being activated. */
@@ -21,6 +21,8 @@ public enum MemoryUse {
     BODIES,
     /** Requests that wait for their shard to be located, or to be sent to another node. */
     UNSENT_REQUESTS,
+    /** Large requests that their caller's node keeps for a resend until they are answered. */
+    PENDING_ASKS,
     /** Replies and events that wait to be sent to another node or an HTTP client. */
     UNSENT_REPLIES;
 

@@ -5,6 +5,7 @@ import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.PendingAsk.Options;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
@@ -195,6 +196,21 @@ public final class AskRegistry implements Extension {
         } else {
             ask.replyEncoded(answer);
         }
+    }
+
+    /** Returns the request of an ask that another node has handed back, or null if the ask has completed. */
+    public @Nullable RequestDelivery takeBack(long correlationId) {
+        PendingAsk<?> ask = remoteAsks.remove(correlationId);
+        return ask == null ? null : ask.takeBack();
+    }
+
+    void refuseForLackOfMemory(PendingAsk<?> ask, RequestDelivery delivery) {
+        counters.overloads.increment();
+        budget.recordRefusal(MemoryUse.PENDING_ASKS);
+        ask.fail(
+                ReplyStatus.OVERLOADED,
+                delivery.label()
+                        + ": the pending asks of this node hold their share of its memory budget; nothing was done");
     }
 
     /** Fails the asks that were sent to a removed node, because no reply can arrive. */

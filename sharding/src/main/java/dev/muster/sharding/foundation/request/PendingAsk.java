@@ -9,6 +9,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A thread that blocks on this future expires it at the deadline itself, so a timeout does not depend on another
  * thread that might be blocked too. Thread safe.
  */
-public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
+public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk {
+    /** Smaller requests are bounded by the number of pending asks, and by the queues in which they wait. */
+    private static final int MAX_UNCHARGED_BYTES = 2 << 10;
+
+    @SuppressWarnings("rawtypes") // A class literal cannot carry a type argument.
+    private static final AtomicIntegerFieldUpdater<PendingAsk> CHARGED_BYTES =
+            AtomicIntegerFieldUpdater.newUpdater(PendingAsk.class, "chargedBytes");
+
     private final AskRegistry asks;
     private final AskTarget target;
     private final String entityId;
@@ -45,6 +54,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
      * thread that set it needs to see it.
      */
     private @Nullable Runnable beforeWaitAction;
+
+    private volatile int chargedBytes;
 
     private volatile @Nullable Rejection rejection;
 
@@ -176,6 +187,35 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     /** Stores the delivery for retries. Must be called before the request is sent. */
     public void setDelivery(RequestDelivery sentDelivery) {
         delivery = sentDelivery;
+        if (sentDelivery.payloadBytes() > MAX_UNCHARGED_BYTES) {
+            asks.budget().charge(MemoryUse.PENDING_ASKS, sentDelivery.payloadBytes());
+            chargedBytes = sentDelivery.payloadBytes();
+            if (isDone()) {
+                release();
+            }
+        }
+    }
+
+    /** Like {@link #setDelivery}, but fails the ask and returns false if the node has no room to keep the request. */
+    public boolean trySetDelivery(RequestDelivery sentDelivery) {
+        int bytes = sentDelivery.payloadBytes();
+        if (bytes > MAX_UNCHARGED_BYTES && !asks.budget().hasRoom(MemoryUse.PENDING_ASKS, bytes, 0)) {
+            asks.refuseForLackOfMemory(this, sentDelivery);
+            return false;
+        }
+        setDelivery(sentDelivery);
+        return true;
+    }
+
+    /**
+     * Makes the ask ready to be sent again, after the node that it was sent to has handed it back. Returns its request,
+     * or null if it has completed.
+     */
+    @Nullable
+    RequestDelivery takeBack() {
+        sentTo = null;
+        correlationId = 0;
+        return isDone() ? null : delivery;
     }
 
     /**
@@ -240,6 +280,17 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
     @Override
     public long remainingMillis() {
         return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.elapsedNanos()));
+    }
+
+    @Override
+    public long timeoutMillis() {
+        return timeout.toMillis();
+    }
+
+    /** Reads no clock for an ask that is still pending, because the sweep completes an expired one. */
+    @Override
+    public boolean hasExpired() {
+        return isDone() && remainingMillis() == 0;
     }
 
     @Override
@@ -390,6 +441,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ReplyTo {
         if (isDone()) {
             delivery = null;
             beforeWaitAction = null;
+            if (chargedBytes != 0) {
+                asks.budget().release(MemoryUse.PENDING_ASKS, CHARGED_BYTES.getAndSet(this, 0));
+            }
         }
         if (correlationId != 0) {
             asks.unregisterRemoteAsk(correlationId);

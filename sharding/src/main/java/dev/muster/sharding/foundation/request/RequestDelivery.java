@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -24,6 +25,8 @@ public record RequestDelivery(
         @Nullable DeliveryKey key,
         String trace,
         int payloadBytes) {
+    private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
+
     /** A delivery, its queue node and a record without large components. */
     private static final int TELL_BYTES = 128;
 
@@ -92,6 +95,19 @@ public record RequestDelivery(
     /** Returns whether this is an ask or a tell, as opposed to a stored message or a query about one. */
     public boolean isFromCaller() {
         return key == null || key instanceof IdempotencyKey;
+    }
+
+    /** Returns the reply target if this is a caller's ask, and null for a tell or a stored message, which never expire. */
+    public @Nullable ExpiringAsk expiringAsk() {
+        return !replyTo.isOneWay() && isFromCaller() && replyTo instanceof ExpiringAsk ask ? ask : null;
+    }
+
+    /** Returns a delivery that can only be answered. Keeping it does not keep a large request in memory. */
+    public RequestDelivery withoutContent() {
+        return request instanceof EncodedValue encoded
+                ? new RequestDelivery(
+                        entityType, entityId, new EncodedValue(encoded.name(), NO_CONTENT), replyTo, key, trace)
+                : this;
     }
 
     /** Returns the entity's type and id for use in log and error messages. */

@@ -10,6 +10,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
@@ -232,14 +233,16 @@ final class SimulatedNetwork {
     }
 
     /** The reply target of an ask on the receiver's node. */
-    private final class NetworkReplyTo implements ReplyTo {
+    private final class NetworkReplyTo implements ExpiringAsk {
         private final Message message;
         private final SimulatedGateway target;
+        private final long timeoutMillis;
         private boolean isAnswered;
 
         NetworkReplyTo(Message message, SimulatedGateway target) {
             this.message = message;
             this.target = target;
+            this.timeoutMillis = remainingMillis();
         }
 
         @Override
@@ -273,6 +276,16 @@ final class SimulatedNetwork {
                     0,
                     TimeUnit.NANOSECONDS.toMillis(
                             message.deadlineNanos() - cluster.scheduler().nanoTime()));
+        }
+
+        @Override
+        public boolean hasExpired() {
+            return remainingMillis() == 0;
+        }
+
+        @Override
+        public long timeoutMillis() {
+            return timeoutMillis;
         }
 
         @Override

@@ -6,6 +6,7 @@ import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -41,6 +42,10 @@ public final class SimulatedShard {
     /** The requests that wait for the shard to start, or for a hand-off to end. */
     private final Queue<RequestDelivery> held = new ArrayDeque<>();
 
+    /** The requests that a hand-off has taken from the entities' queues. They are older than the held ones. */
+    private final Queue<RequestDelivery> handedBack = new ArrayDeque<>();
+
+    private @Nullable Cancellable handBackTimer;
     private @Nullable ActorRef ownerActor;
     private @Nullable ShardHost host;
     private boolean isHandingOff;
@@ -83,7 +88,7 @@ public final class SimulatedShard {
         if (host == null || isHandingOff) {
             held.add(delivery);
         } else {
-            host.deliver(delivery);
+            host.deliverFromRemote(delivery);
         }
     }
 
@@ -91,8 +96,20 @@ public final class SimulatedShard {
     void handOff() {
         if (host != null && !isHandingOff) {
             isHandingOff = true;
-            host.passivateAll();
+            ShardHost stopping = host;
+            stopping.passivateAll();
+            // Few simulated queues outlast the grace period, so about every other hand-off has none.
+            boolean hasGracePeriod = Long.bitCount(node.scheduler().nanoTime()) % 2 == 0;
+            handBackTimer = node.scheduler()
+                    .runAfter(
+                            hasGracePeriod ? ShardHost.QUEUE_GRACE_PERIOD.toNanos() : 0,
+                            () -> stopping.handBackQueues(this::takeBack));
         }
+    }
+
+    private boolean takeBack(RequestDelivery delivery) {
+        ShardingStats.of(node.system()).handedBackRequests.increment();
+        return handedBack.add(delivery);
     }
 
     boolean isHandingOff() {
@@ -172,14 +189,19 @@ public final class SimulatedShard {
                 storageActors.start();
                 host = ownHost;
                 isHandingOff = false;
-                for (RequestDelivery next = held.poll(); next != null; next = held.poll()) {
-                    ownHost.deliver(next);
+                for (Queue<RequestDelivery> waiting : List.of(handedBack, held)) {
+                    for (RequestDelivery next = waiting.poll(); next != null; next = waiting.poll()) {
+                        ownHost.deliver(next);
+                    }
                 }
             }
         }
 
         @Override
         public void postStop() {
+            if (handBackTimer != null) {
+                handBackTimer.cancel();
+            }
             if (node.isRunning()) {
                 start();
             }

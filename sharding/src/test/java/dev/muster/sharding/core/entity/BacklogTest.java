@@ -17,11 +17,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BacklogTest {
-    private static final int MAX_REQUESTS = 2000;
     private static final long SECOND = 1_000_000_000L;
 
     private final Map<RequestDelivery, String> failures = new LinkedHashMap<>();
-    private final Backlog backlog = new Backlog(Duration.ofSeconds(5), MAX_REQUESTS, failures::put, 0);
+    private final Backlog backlog = new Backlog(Duration.ofSeconds(5), failures::put, 0);
     private boolean hasRoom;
 
     @Test
@@ -126,10 +125,15 @@ class BacklogTest {
     }
 
     @Test
-    void tells_are_bounded() {
-        IntStream.range(0, MAX_REQUESTS).forEach(index -> add(tell("Pay"), 0));
+    void the_size_in_bytes_follows_the_requests_that_remain() {
+        RequestDelivery first = blocked(ask("Pay", 5));
+        RequestDelivery second = add(tell("Note"), 0);
+        assertThat(backlog.bytes()).isEqualTo(first.estimatedBytes() + second.estimatedBytes());
 
-        assertThat(backlog.add(tell("Pay"), 0)).isFalse();
+        backlog.removeIf(first::equals);
+
+        assertThat(backlog.bytes()).isEqualTo(second.estimatedBytes());
+        assertThat(backlog.poll(0)).isSameAs(second);
     }
 
     @Test

@@ -1,0 +1,90 @@
+package dev.muster.sharding.cluster.routing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.transport.RemoteSender;
+import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Moves the requests that a stopping shard has not handled to its next owner, by way of their senders. Each sender is
+ * holding its later requests, so it can restore the order by putting the returned ones in front. That works only if it
+ * has them all before it finds the next owner. The shard therefore sends a marker behind them on each stream, and does
+ * not stop until the markers have been echoed.
+ *
+ * <p>Which senders take their requests back is decided once. If that could change, one request might be handled here
+ * after an earlier one had left. Thread safe.
+ */
+final class QueueHandBack {
+    private final ShardRouter router;
+    private final ShardingNode node;
+    private final long epoch;
+    private final boolean hasNextOwner;
+    private final Collection<NodeId> members;
+    private final Set<NodeId> takers;
+    private final Set<Stream> unconfirmed = ConcurrentHashMap.newKeySet();
+
+    private record Stream(NodeId node, int number) {}
+
+    QueueHandBack(ShardRouter router, long epoch) {
+        this.router = router;
+        this.node = router.region().node();
+        this.epoch = epoch;
+        this.hasNextOwner = node.gracefulLeave().hasNextOwner(typeName());
+        this.members = node.members();
+        this.takers = node.gracefulLeave().stayingMembers();
+    }
+
+    /** Returns false if the request has to be handled here, because nobody would pass it on. */
+    boolean tryHandBack(RequestDelivery delivery) {
+        if (!hasNextOwner) {
+            return false;
+        }
+        if (!(delivery.replyTo() instanceof RemoteSender sender)) {
+            takeBackLocally(delivery);
+        } else if (takers.contains(sender.from())) {
+            unconfirmed.add(new Stream(sender.from(), sender.stream()));
+            sender.handBack(router.shard().number(), epoch, delivery);
+        } else if (members.contains(sender.from())) {
+            return false;
+        } else if (delivery.replyTo().isOneWay()) { // Its sender is gone, so no later request can overtake it.
+            takeBackLocally(delivery.withReplyTo(router.region().tellRetrier()));
+        } else {
+            node.counters().undeliveredRequests.increment();
+            return true;
+        }
+        node.counters().handedBackRequests.increment();
+        return true;
+    }
+
+    private void takeBackLocally(RequestDelivery delivery) {
+        node.gracefulLeave().onRequestTakenBack();
+        router.takeBack(node.self(), epoch, delivery);
+    }
+
+    /** Is called when all entities have stopped, so that nothing more is handed back. */
+    void sendMarkers() {
+        StreamItem marker =
+                new StreamItem.HandBackMarker(typeName(), router.shard().number(), epoch, false);
+        unconfirmed.forEach(stream -> node.streamsTo(stream.node()).send(stream.number(), marker));
+    }
+
+    void onMarkerEchoed(NodeId from, int stream) {
+        unconfirmed.remove(new Stream(from, stream));
+    }
+
+    void onMemberRemoved(NodeId removed) {
+        unconfirmed.removeIf(stream -> stream.node().equals(removed));
+    }
+
+    /** Returns the senders that may not have received their requests yet. */
+    Collection<NodeId> unconfirmedSenders() {
+        return unconfirmed.stream().map(Stream::node).distinct().sorted().toList();
+    }
+
+    private String typeName() {
+        return router.region().typeContext().typeName();
+    }
+}

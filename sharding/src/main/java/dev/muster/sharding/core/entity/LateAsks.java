@@ -1,0 +1,123 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.foundation.request.ExpiringAsk;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Keeps a backlog from feeding itself. Once a queue is longer than its callers' timeout, every ask expires before its
+ * turn. Handling it would help nobody, and the callers' retries would keep the queue long after the overload has ended.
+ *
+ * <p>An estimate of the wait can be far off, because requests differ in cost. So nothing is dropped or refused until
+ * several asks have really expired in a queue. Until then, no clock is read and no time is measured.
+ *
+ * <p>There is one for each entity type on a node, because entities also wait for each other's threads. Thread safe.
+ */
+final class LateAsks {
+    /** This many asks have to expire in a queue before the type counts as overloaded. They still run. */
+    static final int TOLERATED = 8;
+
+    /** The overload ends when no ask has been late for this long. */
+    static final long MEMORY_NANOS = Duration.ofSeconds(30).toNanos();
+
+    private final LongSupplier clock;
+
+    /** Stands in for the time of an entity that has not been measured yet. A lost update does no harm. */
+    private final ServiceTime ofAllEntities = new ServiceTime();
+
+    private volatile boolean isOverloaded;
+    private volatile long lastLateNanos;
+
+    /** Guarded by this object's lock. */
+    private int expiredCount;
+
+    /** The moving average of the time from the start of a request to the end of its write. */
+    static final class ServiceTime {
+        private static final int SMOOTHING = 8;
+
+        private long averageNanos;
+        private long startNanos;
+        private boolean isRunning;
+
+        private void add(long sampleNanos) {
+            long previous = averageNanos;
+            averageNanos = previous == 0 ? sampleNanos : previous + (sampleNanos - previous) / SMOOTHING;
+        }
+    }
+
+    LateAsks(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    boolean isOverloaded() {
+        return isOverloaded && !tryEndOverload();
+    }
+
+    private boolean tryEndOverload() {
+        boolean isOver = clock.getAsLong() - lastLateNanos > MEMORY_NANOS;
+        if (isOver) {
+            isOverloaded = false;
+        }
+        return isOver;
+    }
+
+    /** Returns whether an arriving ask would expire behind the requests that are already waiting. */
+    boolean shouldRefuse(ExpiringAsk ask, int waitingRequests, ServiceTime time) {
+        long remainingMillis = ask.remainingMillis();
+        boolean isLate = remainingMillis >= 0
+                && waitingRequests * time.averageNanos > TimeUnit.MILLISECONDS.toNanos(remainingMillis);
+        if (isLate) {
+            lastLateNanos = clock.getAsLong();
+        }
+        return isLate;
+    }
+
+    /** Notes the turn of an ask while the type is not overloaded. */
+    void checkExpiry(ExpiringAsk ask) {
+        if (ask.hasExpired()) {
+            onExpired();
+        }
+    }
+
+    private synchronized void onExpired() {
+        long nowNanos = clock.getAsLong();
+        expiredCount = expiredCount > 0 && nowNanos - lastLateNanos <= MEMORY_NANOS ? expiredCount + 1 : 1;
+        lastLateNanos = nowNanos;
+        if (expiredCount >= TOLERATED) {
+            expiredCount = 0;
+            isOverloaded = true;
+        }
+    }
+
+    /**
+     * Returns whether an ask has too little time left at its turn. Dropping only the expired ones would not be enough,
+     * because the next in a full queue is always about to expire. An ask that has not waited for half of its timeout
+     * always runs, so that a wrong average gets corrected.
+     */
+    boolean shouldDrop(ExpiringAsk ask, ServiceTime time) {
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(ask.timeoutMillis());
+        long averageNanos = time.averageNanos == 0 ? ofAllEntities.averageNanos : time.averageNanos;
+        long neededNanos = Math.min(timeoutNanos / 2, 2 * averageNanos + timeoutNanos / 10);
+        boolean isLate = timeoutNanos >= 0 && TimeUnit.MILLISECONDS.toNanos(ask.remainingMillis()) <= neededNanos;
+        if (isLate) {
+            lastLateNanos = clock.getAsLong();
+        }
+        return isLate;
+    }
+
+    void onRequestStarted(ServiceTime time) {
+        time.startNanos = clock.getAsLong();
+        time.isRunning = true;
+    }
+
+    /** Ends the measurement of an entity's current request, if there is one. */
+    void onInputFinished(ServiceTime time) {
+        if (time.isRunning) {
+            time.isRunning = false;
+            long sampleNanos = Math.max(1, clock.getAsLong() - time.startNanos);
+            time.add(sampleNanos);
+            ofAllEntities.add(sampleNanos);
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges the requests that wait for an entity to the node's {@link MemoryBudget}, and decides whether another one fits.
+ * A request is first on the {@link Mailbox}'s stack, then among those that the runner has taken, and then perhaps in
+ * the {@link InputQueue}. Producers charge for the stack, and the runner corrects the total after each input.
+ *
+ * <p>Charging every request would make all senders contend for one counter, so an entity is charged in whole blocks.
+ * Each entity rounds up at a different point, which its id determines. The errors of many entities with short queues
+ * therefore cancel out, instead of adding up to memory that nobody is charged for.
+ *
+ * <p>{@link #admit} is thread safe, and reads the runner's fields without synchronization, because a stale value only
+ * shifts the limit by a few requests. All other methods must be called by the thread that runs the mailbox.
+ */
+abstract class MeteredMailbox extends MailboxRunner {
+    private static final int BLOCK_BITS = 12;
+
+    /** An entity with nothing waiting accepts a request of this size in any case, so that a quiet one stays usable. */
+    private static final int SMALL_REQUEST_BYTES = 1 << 10;
+
+    /** Below this size, a queue of local requests checks the budget only when it needs another block. */
+    private static final int SHORT_QUEUE_BYTES = 16 << 10;
+
+    /** An activation, its instance and a recovery in progress. */
+    static final int ACTIVATION_BYTES = 2 << 10;
+
+    private final LocalEntities entities;
+    private final short roundingOffset;
+    private int takenRequests;
+    private long takenBytes;
+    private int writeBytes;
+    private int chargedBlocks;
+    private boolean isActivationCharged = true;
+
+    /** Null while no message is waiting. */
+    private @Nullable InputQueue queue;
+
+    /** Null until the entity has handled a request while its type was overloaded. */
+    private LateAsks.@Nullable ServiceTime serviceTime;
+
+    MeteredMailbox(LocalEntities entities, String id) {
+        super(entities.executor());
+        this.entities = entities;
+        this.roundingOffset = (short) ((id.hashCode() * 0x9E37_79B9) >>> (Integer.SIZE - BLOCK_BITS));
+        entities.budget().charge(MemoryUse.ACTIVATIONS, ACTIVATION_BYTES);
+    }
+
+    final LocalEntities entities() {
+        return entities;
+    }
+
+    /** Returns whether there is room and time for a request. Thread safe. */
+    final Admission admit(RequestDelivery delivery) {
+        MessageNode top = peek();
+        int waitingRequests = takenRequests + (top == null ? 0 : top.stackedRequests());
+        long heldBytes = takenBytes + writeBytes + (top == null ? 0 : top.stackedBytes());
+        InputQueue waiting = queue;
+        if (waiting != null) {
+            // A stored message passes the backlog, and may be what it is waiting for.
+            waitingRequests += waiting.requestCount(delivery.isFromCaller());
+            heldBytes += waiting.bytes(delivery.isFromCaller());
+        }
+        int bytes = delivery.estimatedBytes();
+        if (waitingRequests == 0 && bytes <= SMALL_REQUEST_BYTES) {
+            return Admission.ACCEPTED;
+        }
+        if (waitingRequests >= entities.maxQueuedRequests()) {
+            return Admission.ENTITY_FULL;
+        }
+        boolean mustCheck = heldBytes > SHORT_QUEUE_BYTES
+                || delivery.request() instanceof EncodedValue
+                || blocksOf(heldBytes + bytes) != blocksOf(heldBytes);
+        MemoryBudget budget = entities.budget();
+        if (mustCheck && !budget.hasRoom(MemoryUse.QUEUED, bytes, heldBytes)) {
+            return heldBytes > 0 && budget.room(MemoryUse.QUEUED) >= bytes
+                    ? Admission.ENTITY_FULL
+                    : Admission.QUEUES_FULL;
+        }
+        LateAsks.ServiceTime time = serviceTime;
+        ExpiringAsk ask = time == null ? null : delivery.expiringAsk();
+        return time != null
+                        && ask != null
+                        && entities.lateAsks().isOverloaded()
+                        && entities.lateAsks().shouldRefuse(ask, waitingRequests, time)
+                ? Admission.TOO_LATE
+                : Admission.ACCEPTED;
+    }
+
+    /** Thread safe; the result may be stale. */
+    final int waitingRequests() {
+        MessageNode top = peek();
+        InputQueue waiting = queue;
+        return takenRequests
+                + (top == null ? 0 : top.stackedRequests())
+                + (waiting == null ? 0 : waiting.requestCount(true));
+    }
+
+    /** Returns false, and fails the request, if it is an ask that is too late to be worth starting. */
+    final boolean tryStart(RequestDelivery delivery) {
+        LateAsks lateAsks = entities.lateAsks();
+        ExpiringAsk ask = delivery.expiringAsk();
+        if (!lateAsks.isOverloaded()) {
+            if (ask != null) {
+                lateAsks.checkExpiry(ask);
+            }
+            return true;
+        }
+        if (serviceTime == null) {
+            serviceTime = new LateAsks.ServiceTime();
+        }
+        if (ask != null && lateAsks.shouldDrop(ask, serviceTime)) {
+            entities.rejector().dropLate(delivery);
+            return false;
+        }
+        lateAsks.onRequestStarted(serviceTime);
+        return true;
+    }
+
+    /** Is called when an input and its write have ended, whatever the outcome. */
+    final void onInputEnded() {
+        writeBytes = 0;
+        if (serviceTime != null) {
+            entities.lateAsks().onInputFinished(serviceTime);
+        }
+    }
+
+    /** Charges for a write until {@link #onInputEnded}. */
+    final void onWriteStarted(long bytes) {
+        writeBytes = (int) Math.min(Integer.MAX_VALUE, bytes);
+    }
+
+    /** Is called when the entity has served its first input, or has failed to. */
+    final void releaseActivationCharge() {
+        if (isActivationCharged) {
+            isActivationCharged = false;
+            entities.budget().release(MemoryUse.ACTIVATIONS, ACTIVATION_BYTES);
+        }
+    }
+
+    /** Brings the charges up to date with what the runner still holds. */
+    final void updateCharge() {
+        int blocks = blocksOf(takenBytes + writeBytes + (queue == null ? 0 : queue.bytes(false)));
+        chargeBlocks(blocks - chargedBlocks);
+        chargedBlocks = blocks;
+        if (queue != null) {
+            queue.updateBacklogCharge();
+        }
+    }
+
+    @Override
+    final void onStackGrown(long fromBytes, long toBytes) {
+        chargeBlocks(blocksOf(toBytes) - blocksOf(fromBytes));
+    }
+
+    @Override
+    final void onStackTaken(int requests, long bytes) {
+        takenRequests += requests;
+        takenBytes += bytes;
+        chargedBlocks += blocksOf(bytes);
+    }
+
+    /** Is called when the runner starts on a request that it has taken. The charge stays until the next update. */
+    final void onRequestReceived(RequestDelivery delivery) {
+        takenRequests--;
+        takenBytes -= delivery.estimatedBytes();
+    }
+
+    private int blocksOf(long bytes) {
+        return (int) ((bytes + roundingOffset) >> BLOCK_BITS);
+    }
+
+    private void chargeBlocks(long blocks) {
+        if (blocks != 0) {
+            entities.budget().charge(MemoryUse.QUEUED, blocks << BLOCK_BITS);
+        }
+    }
+
+    final @Nullable InputQueue queueIfPresent() {
+        return queue;
+    }
+
+    final InputQueue getOrCreateQueue() {
+        if (queue == null) {
+            queue = new InputQueue(this, entities);
+        }
+        return queue;
+    }
+
+    final @Nullable InputQueue removeQueue() {
+        InputQueue removed = queue;
+        queue = null;
+        if (removed != null) {
+            removed.releaseBacklogCharge();
+        }
+        return removed;
+    }
+}

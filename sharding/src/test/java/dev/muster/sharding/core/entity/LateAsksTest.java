@@ -1,0 +1,86 @@
+package dev.muster.sharding.core.entity;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.foundation.request.ExpiringAsk;
+import dev.muster.sharding.foundation.request.OneWayReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class LateAsksTest {
+    private long nowNanos;
+    private final LateAsks lateAsks = new LateAsks(() -> nowNanos);
+    private final LateAsks.ServiceTime time = new LateAsks.ServiceTime();
+
+    /** Inherits the methods that discard replies. */
+    private record Ask(long timeoutMillis, long remainingMillis) implements ExpiringAsk, OneWayReplyTo {
+        @Override
+        public boolean hasExpired() {
+            return remainingMillis == 0;
+        }
+
+        @Override
+        public void requestRetry(RequestDelivery request, String reason) {}
+    }
+
+    @Test
+    void rare_expired_asks_are_no_overload() {
+        for (int count = 0; count < 100; count++) {
+            nowNanos += LateAsks.MEMORY_NANOS + 1;
+            lateAsks.checkExpiry(new Ask(1000, 0));
+        }
+
+        assertThat(lateAsks.isOverloaded()).isFalse();
+    }
+
+    @Test
+    void an_overload_starts_with_several_expired_asks_and_ends_by_itself() {
+        for (int count = 0; count < LateAsks.TOLERATED; count++) {
+            lateAsks.checkExpiry(new Ask(1000, 0));
+        }
+        assertThat(lateAsks.isOverloaded()).isTrue();
+
+        nowNanos += LateAsks.MEMORY_NANOS + 1;
+
+        assertThat(lateAsks.isOverloaded()).isFalse();
+    }
+
+    @Test
+    void an_ask_is_refused_if_the_queue_takes_longer_than_its_timeout() {
+        handleFor(10);
+
+        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 90, time)).isFalse();
+        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 110, time)).isTrue();
+    }
+
+    @Test
+    void an_ask_is_dropped_if_it_would_expire_in_its_handler() {
+        handleFor(100);
+
+        assertThat(lateAsks.shouldDrop(new Ask(1000, 400), time)).isFalse();
+        assertThat(lateAsks.shouldDrop(new Ask(1000, 90), time)).isTrue();
+    }
+
+    @Test
+    void an_ask_that_has_not_waited_runs_whatever_the_average() {
+        handleFor(60_000);
+
+        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 0, time)).isFalse();
+        assertThat(lateAsks.shouldDrop(new Ask(1000, 990), time)).isFalse();
+    }
+
+    @Test
+    void an_ask_with_an_unknown_timeout_is_never_late() {
+        handleFor(100);
+
+        assertThat(lateAsks.shouldRefuse(new Ask(-1, -1), 1000, time)).isFalse();
+        assertThat(lateAsks.shouldDrop(new Ask(-1, -1), time)).isFalse();
+    }
+
+    private void handleFor(long millis) {
+        lateAsks.onRequestStarted(time);
+        nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+        lateAsks.onInputFinished(time);
+    }
+}
