@@ -22,6 +22,7 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -98,6 +99,10 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         this.storage = storage;
 
         this.behavior = entities.typeContext().createBehavior(mailbox.entityId());
+        UpdateLog topicLog = behavior.topicLog();
+        if (topicLog != null) {
+            topicLog.chargeTo(entities.budget());
+        }
         behavior.handlers()
                 .attachTaggedReplyHandler(
                         entities.typeContext().protocol(),
