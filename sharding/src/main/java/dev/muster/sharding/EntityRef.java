@@ -57,11 +57,12 @@ public interface EntityRef<E extends Entity<E>> {
      *
      * <p>During a rolling release, a request that the entity's owner does not support yet is resent as for
      * {@link #ask(Request)}. If the type's ask timeout expires first, the request is dropped, counted and logged. The
-     * same happens to a handler's tell if the node's send queue is full: it is sent only after the handler has
+     * same happens to a handler's tell if the node has no room for it: it is sent only after the handler has
      * returned, so there is no caller left to throw {@link Overloaded} to.
      *
      * @throws UnserializableMessage if the request cannot be encoded
-     * @throws Overloaded if this node has too many messages queued for the entity's shard or node; nothing was sent
+     * @throws Overloaded if this node has too many messages queued for the entity, its shard or its node; nothing was
+     *     sent
      * @throws NotOwner if the sender is an entity whose node has lost its lease; nothing was sent
      */
     void tell(Request<E, ?> request);

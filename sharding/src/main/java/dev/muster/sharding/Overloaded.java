@@ -5,9 +5,8 @@ package dev.muster.sharding;
  * lower rate. The request had no effect, unless its handler had {@linkplain Entity#replyLater deferred the reply}, in
  * which case {@link #outcome()} is unknown.
  *
- * <p>The limit may be on the requests queued at the entity, on its pending pipes, on the deferred replies in one
- * {@link Waiting}, on the messages buffered for shards without a known owner, or on the messages queued for another
- * node.
+ * <p>The limit may be the node's memory budget, the entity's share of it, its pending pipes, or the deferred replies in
+ * one {@link Waiting}. An overloaded entity also refuses the asks that it cannot answer within their timeout.
  */
 public final class Overloaded extends EntityException {
     private static final long serialVersionUID = 1L;
