@@ -67,12 +67,13 @@ public final class RefusalWarnings {
     private static String remedyFor(MemoryUse use) {
         return switch (use) {
             case QUEUED -> "find the busy entities with muster ctl hot";
-            case BLOCKED -> "look for unanswered messages with muster ctl messages, and for slow deferred replies";
+            case BLOCKED -> "look for unanswered messages with muster ctl messages";
             case ACTIVATIONS -> "check the store's latency, or call fewer inactive entities at once";
             case REPLAY -> "take snapshots more often, or store smaller events";
             case LIVE_UPDATES -> "use fewer subscriptions or smaller updates";
             case BODIES -> "send fewer or smaller HTTP requests at once";
             case UNSENT_REQUESTS -> "look for an overloaded or unreachable node with muster ctl status";
+            case PENDING_ASKS -> "send fewer large requests at once";
             case UNSENT_REPLIES -> "look for slow clients, or return smaller replies";
         };
     }
