@@ -573,6 +573,7 @@
               dev.muster.runtime.join,
               dev.muster.runtime.kit,
               dev.muster.runtime.log,
+              dev.muster.runtime.memory,
               dev.muster.runtime.node,
               dev.muster.runtime.overload,
               dev.muster.runtime.shutdown,

@@ -10,19 +10,13 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 final class Admission {
-    /** The bodies of all requests in progress may together be as large as this many bodies of the maximum size. */
-    private static final int MAX_LARGE_BODIES = 32;
-
     private final int maxRequests;
-    private final long maxBytes;
 
     private @Nullable String closedReason = "This node is starting.";
     private int requests;
-    private long bytes;
 
     Admission(ApiSettings settings) {
         this.maxRequests = settings.maxRequests();
-        this.maxBytes = (long) MAX_LARGE_BODIES * settings.maxBodyBytes();
     }
 
     synchronized void open() {
@@ -30,22 +24,20 @@ final class Admission {
     }
 
     /** Admits a request, which must later be released. Throws {@link ApiProblem} if it is refused. */
-    synchronized void acquire(int bodyBytes) {
+    synchronized void acquire() {
         if (closedReason != null) {
             throw new ApiProblem(ProblemType.UNAVAILABLE, closedReason);
-        } else if (requests >= maxRequests || bytes + bodyBytes > maxBytes) {
+        } else if (requests >= maxRequests) {
             throw new ApiProblem(ProblemType.OVERLOADED, "This node has reached its limit of requests in progress.");
         }
         requests++;
-        bytes += bodyBytes;
     }
 
     synchronized int requestsInProgress() {
         return requests;
     }
 
-    synchronized void release(int bodyBytes) {
-        bytes -= bodyBytes;
+    synchronized void release() {
         if (--requests == 0 && closedReason != null) {
             notifyAll();
         }

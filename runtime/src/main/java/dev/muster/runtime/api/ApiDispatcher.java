@@ -2,18 +2,23 @@ package dev.muster.runtime.api;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.bridge.RequestJson;
+import dev.muster.sharding.foundation.json.JsonCost;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.observation.Tracer;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +42,7 @@ public final class ApiDispatcher implements AutoCloseable {
     private final ApiResponse openApiDocument;
     private final ApiCounters counters = new ApiCounters();
     private final HookRunner hooks;
+    private final HttpMemory memory;
     private final ApiHandler handler = new ApiHandler(this);
 
     /** A call that has passed all checks. */
@@ -53,10 +59,19 @@ public final class ApiDispatcher implements AutoCloseable {
     ApiDispatcher(Node node, ApiDefinition definition, Duration hookTimeout) {
         this.hooks = new HookRunner(NodeThreads.of(node.system()), hookTimeout);
         this.node = node;
+        this.memory = HttpMemory.of(node.system());
         this.definition = definition;
         this.access = definition.access();
         this.openApiDocument = ApiResponse.json(OpenApiDocument.generate(definition));
         this.admission = new Admission(definition.settings());
+    }
+
+    public static ApiDispatcher of(ApiHandler handler) {
+        return handler.dispatcher();
+    }
+
+    public HttpMemory memory() {
+        return memory;
     }
 
     public ApiHandler handler() {
@@ -75,6 +90,11 @@ public final class ApiDispatcher implements AutoCloseable {
     public ApiResponse refuse(ApiProblem problem) {
         counters.countProblem(problem.type());
         return problem.toResponse();
+    }
+
+    /** Counts a problem, and returns a response that the caller's page may read. */
+    public ApiResponse refuse(ApiProblem problem, Caller caller) {
+        return access.addCorsHeaders(refuse(problem), caller);
     }
 
     /** Counts a response if it opens a watch, and returns it. */
@@ -102,10 +122,15 @@ public final class ApiDispatcher implements AutoCloseable {
     /**
      * Like {@link ApiHandler#handle}, but does not count a watch, because the server may still {@linkplain #refuse
      * refuse} it.
+     *
+     * @param encoder converts the reply to JSON. If that is the thread that writes the response, converted replies
+     *     cannot pile up in front of it
      */
-    public CompletionStage<ApiResponse> dispatch(ApiRequest request) {
+    public CompletionStage<ApiResponse> dispatch(ApiRequest request, Executor encoder) {
         Caller caller = request.caller();
         int bodyBytes = request.body().length;
+        InetAddress address = caller.address().orElse(null);
+        RequestBodies.Charge charge = memory.bodies().open(address);
         Tracer.Parent parent;
         try {
             access.requireAdmitted(caller);
@@ -118,17 +143,23 @@ public final class ApiDispatcher implements AutoCloseable {
                         "A body may have at most " + settings().maxBodyBytes() + " bytes.");
             }
             parent = CallerTrace.capture(node, caller);
-            admission.acquire(bodyBytes);
+            if (!memory.unsent().admits(address)) {
+                throw new ApiProblem(ProblemType.OVERLOADED, "Earlier responses to this address have not been read.");
+            }
+            resize(charge, bodyBytes);
+            admission.acquire();
         } catch (RuntimeException | Error e) { // The tracer is the application's code.
-            return CompletableFuture.completedFuture(access.addCorsHeaders(refuse(ApiProblem.ofUnsent(e)), caller));
+            charge.close();
+            return CompletableFuture.completedFuture(refuse(ApiProblem.ofUnsent(e), caller));
         }
         CompletableFuture<PreparedCall> prepared = access.hasHooks()
-                ? hooks.run(() -> prepare(request))
-                : CompletableFuture.supplyAsync(() -> prepare(request), Runnable::run);
+                ? hooks.run(() -> prepare(request, charge, encoder))
+                : CompletableFuture.supplyAsync(() -> prepare(request, charge, encoder), Runnable::run);
         return prepared.exceptionally(failure -> respondWith(refuse(ApiProblem.ofUnsent(failure))))
                 .thenCompose(call -> call.send(parent))
                 .handle((response, failure) -> {
-                    admission.release(bodyBytes);
+                    charge.close();
+                    admission.release();
                     if (failure == null && response.status() < 400 && response.events() == null) {
                         counters.countSuccess();
                     }
@@ -138,7 +169,13 @@ public final class ApiDispatcher implements AutoCloseable {
                 .minimalCompletionStage();
     }
 
-    private PreparedCall prepare(ApiRequest request) {
+    private static void resize(RequestBodies.Charge charge, long bytes) {
+        if (!charge.tryResize(bytes)) {
+            throw ApiProblem.noRoomForBody();
+        }
+    }
+
+    private PreparedCall prepare(ApiRequest request, RequestBodies.Charge charge, Executor encoder) {
         Caller caller = access.authenticate(request.caller());
         if (request.rawPath().equals(OpenApiDocument.PATH)) {
             return request.method().equals("GET") ? respondWith(openApiDocument) : refuseMethod("GET");
@@ -154,13 +191,18 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         String method = target.isWatch() ? "GET" : "POST";
         return request.method().equals(method)
-                ? prepareEntityCall(request, caller, target, operation)
+                ? prepareEntityCall(request, caller, target, operation, charge, encoder)
                 : refuseMethod(method);
     }
 
     @SuppressWarnings("unchecked") // The definition has checked that the entity type handles the request.
     private <E extends Entity<E>> PreparedCall prepareEntityCall(
-            ApiRequest http, Caller caller, RequestParser.Target target, Operation operation) {
+            ApiRequest http,
+            Caller caller,
+            RequestParser.Target target,
+            Operation operation,
+            RequestBodies.Charge charge,
+            Executor encoder) {
         EntityRef<E> entity;
         try {
             entity = node.entity((Class<E>) operation.type(), target.id());
@@ -175,23 +217,27 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         byte[] json =
                 target.isWatch() ? RequestParser.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
+        JsonCost cost = JsonCost.of(json);
+        resize(charge, json.length + cost.parsingBytes() + cost.decodedBytes());
         Request<E, Object> request = (Request<E, Object>) operation.json().readRequest(json);
         if (json.length > MAX_UNMEASURED_BODY_BYTES) {
             requireFitsInMessage(operation, request);
         }
+        EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
+        resize(charge, json.length + cost.decodedBytes());
         access.authorize(new ApiCall(
                 node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
-
-        EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
         if (target.isWatch()) {
             return respondWith(ApiResponse.stream(
                     Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
         } else if (idempotency != null) {
             OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
-            return parent ->
-                    idempotency.send(receiver, request, sent, timeout, parent).thenApply(operation::toResponse);
+            return parent -> idempotency
+                    .send(receiver, request, sent, timeout, parent)
+                    .thenApplyAsync(operation::toResponse, encoder);
         }
-        return parent -> OutsideCalls.ask(receiver, request, timeout, parent).thenApply(operation::toResponse);
+        return parent ->
+                OutsideCalls.ask(receiver, request, timeout, parent).thenApplyAsync(operation::toResponse, encoder);
     }
 
     /** The ask would fail too, but with the same exception as for a broken reply, whose outcome is unknown. */

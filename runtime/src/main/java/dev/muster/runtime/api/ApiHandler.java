@@ -38,6 +38,6 @@ public final class ApiHandler {
      *     callbacks should not block
      */
     public CompletionStage<ApiResponse> handle(ApiRequest request) {
-        return dispatcher.dispatch(request).thenApply(dispatcher::countIfWatch);
+        return dispatcher.dispatch(request, Runnable::run).thenApply(dispatcher::countIfWatch);
     }
 }

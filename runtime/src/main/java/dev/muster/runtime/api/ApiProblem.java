@@ -41,6 +41,11 @@ public final class ApiProblem extends RuntimeException {
         return type;
     }
 
+    /** Returns the refusal of a body for which the memory budget has no room. */
+    public static ApiProblem noRoomForBody() {
+        return new ApiProblem(ProblemType.OVERLOADED, "This node has no memory for the body now. Try again later.");
+    }
+
     static ApiProblem invalid(String detail) {
         return new ApiProblem(ProblemType.INVALID_REQUEST, detail);
     }

@@ -8,8 +8,10 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.console.ConsoleRoutes;
+import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.web.EventStream;
+import dev.muster.runtime.web.NodeRoutes;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.StandardRoutes;
@@ -123,11 +125,12 @@ public final class NodePages {
     private synchronized Routes getOrCreateRoutes(Node node) {
         Routes built = routes;
         if (built == null) {
-            built = token.newRoutes().limitStreams(maxStreams);
-            new StandardRoutes(node).addTo(built);
+            built = NodeRoutes.create(token, HttpMemory.of(node.system())).limitStreams(maxStreams);
+            Routes forOperators = NodeRoutes.forOperators(built);
+            new StandardRoutes(node).addTo(forOperators);
             applicationRoutes.accept(node, built);
-            new AdminRoutes(node, types).addTo(built);
-            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(built);
+            new AdminRoutes(node, types).addTo(forOperators);
+            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(forOperators);
             routes = built;
         }
         return built;

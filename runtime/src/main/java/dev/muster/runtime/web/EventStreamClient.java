@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.memory.UnsentResponses;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -95,15 +96,19 @@ final class EventStreamClient implements Flow.Subscriber<ServerSentEvent> {
     void tick(long nowNanos, long keepAliveNanos) {
         if (isWriting) {
             if (nowNanos - lastProgressNanos > WRITE_TIMEOUT_NANOS) {
-                if (!isStopped) {
-                    route.cutOff().incrementAndGet();
-                }
-                abort();
+                cutOff();
             }
         } else if (!isKeepAliveDue && nowNanos - lastProgressNanos > keepAliveNanos) {
             isKeepAliveDue = true;
             signal();
         }
+    }
+
+    private void cutOff() {
+        if (!isStopped) {
+            route.cutOff().incrementAndGet();
+        }
+        abort();
     }
 
     @Override
@@ -203,30 +208,38 @@ final class EventStreamClient implements Flow.Subscriber<ServerSentEvent> {
         boolean wasSourceDone = isSourceDone; // Read first, because a last event may precede it.
         ServerSentEvent event = pending.getAndSet(null);
         if (event != null) {
-            write(body, event.toWireFormat());
+            write(body, utf8(event.toWireFormat()));
         }
         if (wasSourceDone) {
             return false;
         } else if (isStopped) {
-            write(body, retryMessage());
+            write(body, utf8(retryMessage()));
             return false;
         }
         Flow.Subscription source = subscription;
         if (event != null && source != null) {
             source.request(1);
         } else if (isKeepAliveDue) {
-            write(body, KEEP_ALIVE);
+            write(body, utf8(KEEP_ALIVE));
         }
         return true;
     }
 
-    private void write(OutputStream body, String text) throws IOException {
-        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        for (int offset = 0; offset < bytes.length; offset += SLICE_BYTES) {
-            beginWrite();
-            body.write(bytes, offset, Math.min(SLICE_BYTES, bytes.length - offset));
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void write(OutputStream body, byte[] bytes) throws IOException {
+        UnsentResponses.Charge charge = call.chargeUnsent(bytes.length, this::cutOff);
+        try {
+            for (int offset = 0; offset < bytes.length; offset += SLICE_BYTES) {
+                beginWrite();
+                body.write(bytes, offset, Math.min(SLICE_BYTES, bytes.length - offset));
+            }
+            body.flush();
+        } finally {
+            charge.release();
         }
-        body.flush();
         endWrite();
     }
 

@@ -2,6 +2,9 @@ package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.runtime.memory.UnsentResponses;
+import dev.muster.sharding.Overloaded;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,6 +16,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,7 +30,16 @@ final class HttpCall {
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
 
+    /** The body as text, which takes up to two bytes for each of its own. */
+    private static final int TEXT_BYTES_PER_BYTE = 2;
+
+    private static final WebResponse NO_ROOM_FOR_BODY =
+            WebResponse.of(429, "application/problem+json", """
+            {"status":429,"title":"Too Many Requests",\
+            "detail":"this node has no memory for the body now; try again later","outcome":"not-applied"}""").with("Retry-After", "1");
+
     private final Exchange exchange;
+    private final RequestBodies.Charge bodyCharge;
     private final Routes routes;
     private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private final String rawPath;
@@ -36,6 +50,8 @@ final class HttpCall {
     HttpCall(Exchange exchange, Routes routes, String contentSecurityPolicy, List<HostName> allowedNames) {
         this.exchange = exchange;
         this.routes = routes;
+        this.bodyCharge =
+                routes.memory().bodies().open(exchange instanceof JdkExchange jdk ? jdk.remoteAddress() : null);
         this.rawPath = exchange.rawPath().isEmpty() ? "/" : exchange.rawPath();
         Optional<String> origin = exchange.header("Origin");
         Optional<String> host = exchange.header("Host").filter(name -> !name.isBlank());
@@ -73,9 +89,24 @@ final class HttpCall {
 
     /**
      * Reads and validates the complete request. Returns false if it was rejected, in which case the response has been
-     * sent.
+     * sent. Otherwise, the body stays charged until {@link #respond} has ended or {@link #abandon} is called.
      */
     boolean readRequest() throws IOException {
+        try {
+            return tryReadRequest();
+        } finally {
+            if (request == null) {
+                abandon();
+            }
+        }
+    }
+
+    /** Releases the memory of a request that will not be handled. */
+    void abandon() {
+        bodyCharge.close();
+    }
+
+    private boolean tryReadRequest() throws IOException {
         try {
             Routes.Match match = routes.match(exchange.method(), rawPath);
             route = match.route();
@@ -84,9 +115,10 @@ final class HttpCall {
                 reject(rejection.get());
                 return false;
             }
-            byte[] body = exchange.body().readNBytes(WebServer.MAX_BODY_BYTES + 1);
-            if (body.length > WebServer.MAX_BODY_BYTES) {
-                reject(bodyTooLargeResponse());
+            byte[] body = readBody();
+            if (body == null || body.length > WebServer.MAX_BODY_BYTES) {
+                abandon();
+                reject(body == null ? NO_ROOM_FOR_BODY : bodyTooLargeResponse());
                 return false;
             }
             request = new WebRequest(
@@ -101,6 +133,25 @@ final class HttpCall {
             reject(WebResponse.problem(400, "cannot read the request: " + e.getMessage()));
             return false;
         }
+    }
+
+    /** Returns null if the memory budget has no room. */
+    private byte @Nullable [] readBody() throws IOException {
+        int limit = WebServer.MAX_BODY_BYTES + 1;
+        if (isForOperators()) {
+            return exchange.body().readNBytes(limit);
+        }
+        byte[] body = bodyCharge.read(exchange.body(), limit);
+        return body != null && bodyCharge.tryResize((long) TEXT_BYTES_PER_BYTE * body.length) ? body : null;
+    }
+
+    boolean isForOperators() {
+        return route != null && route.isForOperators();
+    }
+
+    /** Charges bytes that are about to be written. Operators are not disconnected to make room. */
+    UnsentResponses.Charge chargeUnsent(int bytes, Runnable disconnect) {
+        return routes.memory().unsent().charge(null, bytes, isForOperators() ? () -> {} : disconnect);
     }
 
     private Map<String, String> readHeaders() {
@@ -122,6 +173,17 @@ final class HttpCall {
      * @return a future that completes when the response has ended; it is already complete except for an event stream
      */
     CompletableFuture<Void> respond(OpenStreams streams, boolean isCallerBlocked, Runnable beforeSending)
+            throws IOException {
+        CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+        try {
+            ended = startResponse(streams, isCallerBlocked, beforeSending);
+            return ended;
+        } finally {
+            Object unused = ended.whenComplete((done, failure) -> bodyCharge.close());
+        }
+    }
+
+    private CompletableFuture<Void> startResponse(OpenStreams streams, boolean isCallerBlocked, Runnable beforeSending)
             throws IOException {
         Routes.Route found = Objects.requireNonNull(route);
         WebRequest parsedRequest = Objects.requireNonNull(request);
@@ -163,10 +225,15 @@ final class HttpCall {
         headers.put("Content-Type", response.contentType());
         boolean hasBody = !exchange.method().equals("HEAD") && response.status() != 204 && response.status() != 304;
         int bytes = hasBody ? response.body().length : 0;
+        // An interrupt closes a connection of the JDK's server. The threads of other servers are not ours to interrupt.
+        UnsentResponses.Charge charge =
+                chargeUnsent(bytes, exchange instanceof JdkExchange ? Thread.currentThread()::interrupt : () -> {});
         try (OutputStream out = exchange.respond(response.status(), headers, bytes)) {
             if (bytes > 0) {
                 out.write(response.body());
             }
+        } finally {
+            charge.release();
         }
     }
 
@@ -233,12 +300,20 @@ final class HttpCall {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
             return WebResponse.problem(400, String.valueOf(thrown.getMessage()));
+        } else if (thrown instanceof Overloaded || isWrappedOverload(thrown)) {
+            // No outcome is stated, because the handler may have changed something before this ask.
+            return WebResponse.problem(503, "the service is overloaded").with("Retry-After", "1");
         } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
         return WebResponse.problem(500, "the request failed; see the node's log for the cause");
+    }
+
+    private static boolean isWrappedOverload(Throwable thrown) {
+        return (thrown instanceof CompletionException || thrown instanceof ExecutionException)
+                && thrown.getCause() instanceof Overloaded;
     }
 
     /**

@@ -5,6 +5,7 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +53,10 @@ final class JdkExchange implements Exchange {
                 Thread.interrupted();
             }
         }
+    }
+
+    InetAddress remoteAddress() {
+        return exchange.getRemoteAddress().getAddress();
     }
 
     @Override

@@ -33,7 +33,7 @@ final class OpenStreams {
      */
     CompletableFuture<Void> accept(HttpCall call, WebRequest request, StreamRoute route, boolean isCallerBlocked)
             throws IOException {
-        if (isClosed || !tryAdmit(route, isCallerBlocked)) {
+        if (isClosed || !tryAdmit(route, call.isForOperators(), isCallerBlocked)) {
             call.send(refusal(route));
             return CompletableFuture.completedFuture(null);
         }
@@ -54,8 +54,8 @@ final class OpenStreams {
         return ended;
     }
 
-    private boolean tryAdmit(StreamRoute route, boolean isCallerBlocked) {
-        if (!limit.tryAcquire()) {
+    private boolean tryAdmit(StreamRoute route, boolean isForOperators, boolean isCallerBlocked) {
+        if (!limit.tryAcquire(isForOperators)) {
             return false;
         }
         if (isCallerBlocked && !route.blockingCallers().tryAcquire()) {

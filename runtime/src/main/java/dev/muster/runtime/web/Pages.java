@@ -62,6 +62,7 @@ public final class Pages implements AutoCloseable {
         this.streams = new OpenStreams(routes.streamLimit(), threads);
         scheduleOnTick(() -> {
             streams.tick(System.nanoTime());
+            routes.memory().unsent().reclaim();
             routes.streams().forEach(stream -> stream.refreshSnapshotAsync(samplers));
         });
     }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -34,15 +35,17 @@ public final class Routes {
     private final List<EventStream> streams;
     private final StreamLimit streamLimit;
     private final WebToken token;
+    private final HttpMemory memory;
     private final boolean needsToken;
+    private final boolean isForOperators;
 
     /** Creates an empty table without a token, so that routes added through {@link #withToken} reject every request. */
     public Routes() {
-        this(WebToken.NONE);
+        this(WebToken.NONE, HttpMemory.standalone());
     }
 
-    Routes(WebToken token) {
-        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, false);
+    Routes(WebToken token, HttpMemory memory) {
+        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, false, false);
     }
 
     private Routes(
@@ -50,12 +53,16 @@ public final class Routes {
             List<EventStream> streams,
             StreamLimit streamLimit,
             WebToken token,
-            boolean needsToken) {
+            HttpMemory memory,
+            boolean needsToken,
+            boolean isForOperators) {
         this.routes = routes;
         this.streams = streams;
         this.streamLimit = streamLimit;
         this.token = token;
+        this.memory = memory;
         this.needsToken = needsToken;
+        this.isForOperators = isForOperators;
     }
 
     /**
@@ -64,7 +71,15 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(routes, streams, streamLimit, token, true);
+        return new Routes(routes, streams, streamLimit, token, memory, true, isForOperators);
+    }
+
+    Routes forOperators() {
+        return new Routes(routes, streams, streamLimit, token, memory, needsToken, true);
+    }
+
+    HttpMemory memory() {
+        return memory;
     }
 
     /** Adds a route for GET and HEAD requests, and returns this table. The handler may block. */
@@ -188,8 +203,14 @@ public final class Routes {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
-        routes.add(
-                new Route(method, List.of(path.split("/", -1)), handler, stream, isQuick, needsToken ? token : null));
+        routes.add(new Route(
+                method,
+                List.of(path.split("/", -1)),
+                handler,
+                stream,
+                isQuick,
+                isForOperators,
+                needsToken ? token : null));
         return this;
     }
 
@@ -265,6 +286,7 @@ public final class Routes {
             Handler handler,
             @Nullable StreamRoute stream,
             boolean isQuick,
+            boolean isForOperators,
             @Nullable WebToken token) {
         /** Returns whether this is a health or monitoring route, as opposed to one for browsers. */
         boolean isProbe() {

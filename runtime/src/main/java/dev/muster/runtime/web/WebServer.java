@@ -47,6 +47,7 @@ public final class WebServer implements AutoCloseable {
     private final HostPolicy policy;
     private final RequestReaderPool readers;
     private final ThreadPoolExecutor handlers;
+    private final ThreadPoolExecutor operatorHandlers;
     private final Pages pages;
 
     /** The threads that are writing a response, with the time at which each began. */
@@ -60,6 +61,8 @@ public final class WebServer implements AutoCloseable {
         NodeThreads threads = pages.threads();
         this.readers = new RequestReaderPool(threads.named("muster-web"));
         this.handlers = threads.newFixedPool(threads.named("muster-web-handler"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
+        this.operatorHandlers =
+                threads.newFixedPool(threads.named("muster-web-operator"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
     }
 
     /**
@@ -95,7 +98,10 @@ public final class WebServer implements AutoCloseable {
      */
     public void drain() throws InterruptedException {
         handlers.shutdown();
+        operatorHandlers.shutdown();
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(DRAIN_TIMEOUT_SECONDS);
         handlers.awaitTermination(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        operatorHandlers.awaitTermination(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
     /**
@@ -107,7 +113,14 @@ public final class WebServer implements AutoCloseable {
         pages.close();
         server.stop(0);
         readers.close();
-        handlers.shutdownNow();
+        handlers.shutdownNow().forEach(WebServer::abandon);
+        operatorHandlers.shutdownNow().forEach(WebServer::abandon);
+    }
+
+    private static void abandon(Runnable queued) {
+        if (queued instanceof HandlerTask task) {
+            task.call.abandon();
+        }
     }
 
     /**
@@ -152,12 +165,29 @@ public final class WebServer implements AutoCloseable {
             return;
         }
         readers.markRequestRead();
-        Executor executor = call.isQuick() ? Runnable::run : handlers;
+        Executor pool = call.isForOperators() ? operatorHandlers : handlers;
+        Executor executor = call.isQuick() ? Runnable::run : pool;
         try {
-            executor.execute(() -> runHandler(call, adapter));
+            executor.execute(new HandlerTask(call, adapter));
         } catch (RejectedExecutionException e) {
+            call.abandon();
             String reason = handlers.isShutdown() ? "the node is closing" : "too many requests are already waiting";
             call.send(WebResponse.problem(503, reason).with("Retry-After", "5"));
+        }
+    }
+
+    private final class HandlerTask implements Runnable {
+        private final HttpCall call;
+        private final JdkExchange adapter;
+
+        HandlerTask(HttpCall call, JdkExchange adapter) {
+            this.call = call;
+            this.adapter = adapter;
+        }
+
+        @Override
+        public void run() {
+            runHandler(call, adapter);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +46,7 @@ public final class WebToken {
 
     /** Returns an empty routing table whose {@linkplain Routes#withToken protected routes} require this token. */
     public Routes newRoutes() {
-        return new Routes(this);
+        return new Routes(this, HttpMemory.standalone());
     }
 
     /** Checks an Authorization header. Returns the error response to send, or empty if the header has the token. */

@@ -14,6 +14,8 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.observation.Tracer;
@@ -215,17 +217,23 @@ class ApiCallsTest {
     }
 
     @Test
-    void limits_the_total_size_of_the_bodies_in_progress() {
-        ApiHandler limited = shop.open("muster.api.max-body = 1 KiB", rules -> {});
-        String body = " ".repeat(1022) + "{}";
-        for (int count = 0; count < 32; count++) {
-            assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
-        }
+    void a_body_without_room_is_refused_until_the_call_that_holds_the_room_ends() {
+        ApiHandler limited = shop.open("", rules -> {});
+        MemoryBudget budget = MemoryBudget.of(shop.node.system());
+        String body = " ".repeat(100_000) + "{}";
+        assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
+        budget.charge(MemoryUse.REPLAY, budget.limitBytes());
+        try {
+            assertProblem(post(limited, "Till/a/Get", body), ProblemType.OVERLOADED);
+            assertThat(post(limited, "Till/a/Get", "{}").status()).isEqualTo(200);
 
-        assertProblem(post(limited, "Till/a/Get", "{}"), ProblemType.OVERLOADED);
-        release("large", 32);
-        await().atMost(PATIENCE).until(() -> ApiMetrics.of(limited).requestsInProgress() == 0);
-        assertThat(post(limited, "Till/a/Get", body).status()).isEqualTo(200);
+            release("large", 1);
+            await().atMost(PATIENCE).until(() -> ApiMetrics.of(limited).requestsInProgress() == 0);
+            assertThat(post(limited, "Till/a/Get", body).status()).isEqualTo(200);
+            assertThat(budget.usedBytes(MemoryUse.BODIES)).isZero();
+        } finally {
+            budget.release(MemoryUse.REPLAY, budget.limitBytes());
+        }
     }
 
     @Test

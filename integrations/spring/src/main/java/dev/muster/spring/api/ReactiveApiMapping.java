@@ -2,16 +2,22 @@ package dev.muster.spring.api;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.runtime.memory.UnsentResponses;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.spring.sse.ReactiveEventsWriter;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.security.Principal;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.core.io.buffer.DataBuffer;
@@ -65,14 +71,31 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         ServerHttpRequest request = exchange.getRequest();
         String query = requireNonNullElse(request.getURI().getRawQuery(), "");
         ServletUnderWebFlux.setFallbackStatus(exchange.getResponse(), ProblemType.TIMEOUT.status());
+        ApiDispatcher dispatcher = ApiDispatcher.of(api);
         return readCaller(exchange)
-                .zipWith(
-                        readBody(request, api.maxBodyBytes()),
-                        (caller, body) -> new ApiRequest(request.getMethod().name(), path, query, caller, body))
-                .flatMap(call -> Mono.fromFuture(api.handle(call).toCompletableFuture(), true))
-                // The application's filters take part in the write, and must not run on an entity thread.
+                .flatMap(caller -> readBody(request, dispatcher, caller)
+                        .map(body -> new ApiRequest(request.getMethod().name(), path, query, caller, body))
+                        .flatMap(call -> Mono.fromFuture(api.handle(call).toCompletableFuture(), true))
+                        .onErrorResume(ApiProblem.class, problem -> Mono.just(dispatcher.refuse(problem, caller)))
+                        // The application's filters take part in the write, and must not run on an entity thread.
+                        .publishOn(Schedulers.parallel())
+                        .flatMap(reply -> writeCharged(reply, exchange.getResponse(), dispatcher, caller)));
+    }
+
+    /** Fails the write if the memory is needed for others, which makes the web server close the connection. */
+    private Mono<Void> writeCharged(
+            ApiResponse reply, ServerHttpResponse response, ApiDispatcher dispatcher, Caller caller) {
+        CompletableFuture<Boolean> dropped = new CompletableFuture<>();
+        Mono<Void> failure = Mono.fromFuture(dropped, true)
                 .publishOn(Schedulers.parallel())
-                .flatMap(reply -> write(reply, exchange.getResponse()));
+                .flatMap(unused -> Mono.error(new IOException("Dropped a client that does not read its response")));
+        return Mono.using(
+                () -> dispatcher
+                        .memory()
+                        .unsent()
+                        .charge(caller.address().orElse(null), reply.body().length, () -> dropped.complete(true)),
+                charge -> Mono.firstWithSignal(write(reply, response), failure),
+                UnsentResponses.Charge::release);
     }
 
     private static Mono<Caller> readCaller(ServerWebExchange exchange) {
@@ -88,20 +111,31 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
                                 tls == null ? null : tls.getPeerCertificates()));
     }
 
-    private static Mono<byte[]> readBody(ServerHttpRequest request, int maxBodyBytes) {
+    private static Mono<byte[]> readBody(ServerHttpRequest request, ApiDispatcher dispatcher, Caller caller) {
         long length = request.getHeaders().getContentLength();
         if (ConsumedBodies.isForm(request.getHeaders().getFirst("Content-Type"), length)) {
             return Mono.just(ConsumedBodies.placeholder());
         }
-        return DataBufferUtils.takeUntilByteCount(request.getBody(), maxBodyBytes + 1L)
-                .collect(ByteArrayOutputStream::new, ReactiveApiMapping::appendAndRelease)
+        return Mono.using(
+                        () -> dispatcher.memory().bodies().open(caller.address().orElse(null)),
+                        charge -> DataBufferUtils.takeUntilByteCount(
+                                        request.getBody(), dispatcher.settings().maxBodyBytes() + 1L)
+                                .collect(
+                                        ByteArrayOutputStream::new,
+                                        (body, buffer) -> appendAndRelease(body, buffer, charge))
+                                .doOnDiscard(DataBuffer.class, DataBufferUtils::release),
+                        RequestBodies.Charge::close)
                 .map(body ->
                         ConsumedBodies.replaceIfConsumed(body.toByteArray(), length, request.getHeaders()::getFirst));
     }
 
-    private static void appendAndRelease(ByteArrayOutputStream body, DataBuffer buffer) {
+    private static void appendAndRelease(ByteArrayOutputStream body, DataBuffer buffer, RequestBodies.Charge charge) {
         byte[] bytes = new byte[buffer.readableByteCount()];
         buffer.read(bytes);
+        // The stream doubles its array as it grows.
+        if (!charge.tryResize(2L * (body.size() + bytes.length))) {
+            throw ApiProblem.noRoomForBody(); // Reactor discards the buffer, which releases it.
+        }
         DataBufferUtils.release(buffer);
         body.writeBytes(bytes);
     }

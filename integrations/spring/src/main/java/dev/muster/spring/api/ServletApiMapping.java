@@ -2,11 +2,14 @@ package dev.muster.spring.api;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.runtime.memory.UnsentResponses;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.spring.sse.ServletEventsHandler;
@@ -16,6 +19,8 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.http.server.RequestPath;
@@ -88,15 +93,20 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
                 return;
             }
             SecuritySupport.keepAuthentication(request);
-            CompletableFuture<ApiResponse> reply =
-                    api.handle(read(request, path, api.maxBodyBytes())).toCompletableFuture();
+            Caller caller = readCaller(request);
+            CompletableFuture<ApiResponse> reply = readAndHandle(api, path, caller, request);
+            Function<ApiResponse, UnsentReply> hold = unsent -> new UnsentReply(unsent, caller, api);
             if (reply.isDone() || !request.isAsyncSupported()) {
-                write(reply.join(), webRequest, response);
+                write(hold.apply(reply.join()), webRequest, response);
                 return;
             }
-            DeferredResult<ApiResponse> result = new DeferredResult<>(NO_TIMEOUT, ABANDONED);
+            DeferredResult<Object> result = new DeferredResult<>(NO_TIMEOUT, ABANDONED);
             async.startDeferredResultProcessing(result);
-            Object unused = reply.thenAccept(result::setResult);
+            CompletableFuture<UnsentReply> held = reply.thenApply(hold);
+            result.onCompletion(() -> {
+                Object unused = held.thenAccept(unsent -> unsent.charge.release());
+            });
+            Object unused = held.thenAccept(result::setResult);
         } catch (IOException | RuntimeException e) {
             throw e;
         } catch (Exception e) {
@@ -110,21 +120,71 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
         Object result = async.getConcurrentResult();
         async.clearConcurrentResult();
         if (result != null && !response.isCommitted()) {
-            write(result instanceof ApiResponse reply ? reply : ABANDONED, webRequest, response);
+            if (result instanceof UnsentReply reply) {
+                write(reply, webRequest, response);
+            } else {
+                write(ABANDONED, webRequest, response);
+            }
         }
     }
 
-    private static ApiRequest read(HttpServletRequest request, String path, int maxBodyBytes) throws IOException {
-        Caller caller = ServletPeers.of(request)
+    private static Caller readCaller(HttpServletRequest request) {
+        return ServletPeers.of(request)
                 .toCaller(ServletPeers.headersOf(request, name -> true), request.getUserPrincipal(), (X509Certificate[])
                         request.getAttribute(CERTIFICATES_ATTRIBUTE));
+    }
+
+    private static CompletableFuture<ApiResponse> readAndHandle(
+            ApiHandler api, String path, Caller caller, HttpServletRequest request) throws IOException {
+        ApiDispatcher dispatcher = ApiDispatcher.of(api);
+        byte[] body = readBody(dispatcher, caller, request);
+        if (body == null) {
+            return CompletableFuture.completedFuture(dispatcher.refuse(ApiProblem.noRoomForBody(), caller));
+        }
+        String query = requireNonNullElse(request.getQueryString(), "");
+        return api.handle(new ApiRequest(request.getMethod(), path, query, caller, body))
+                .toCompletableFuture();
+    }
+
+    /** Returns null if the memory budget has no room. */
+    private static byte @Nullable [] readBody(ApiDispatcher dispatcher, Caller caller, HttpServletRequest request)
+            throws IOException {
         long length = request.getContentLengthLong();
-        byte[] body = ConsumedBodies.isForm(request.getContentType(), length)
-                ? ConsumedBodies.placeholder()
-                : ConsumedBodies.replaceIfConsumed(
-                        request.getInputStream().readNBytes(maxBodyBytes + 1), length, request::getHeader);
-        return new ApiRequest(
-                request.getMethod(), path, requireNonNullElse(request.getQueryString(), ""), caller, body);
+        if (ConsumedBodies.isForm(request.getContentType(), length)) {
+            return ConsumedBodies.placeholder();
+        }
+        try (RequestBodies.Charge charge =
+                dispatcher.memory().bodies().open(caller.address().orElse(null))) {
+            byte[] body =
+                    charge.read(request.getInputStream(), dispatcher.settings().maxBodyBytes() + 1);
+            return body == null ? null : ConsumedBodies.replaceIfConsumed(body, length, request::getHeader);
+        }
+    }
+
+    /**
+     * A response that is charged to the memory budget. The servlet API cannot drop a connection, so making room only
+     * discards a response that still waits for a container thread.
+     */
+    private static final class UnsentReply {
+        private final AtomicReference<ApiResponse> response;
+        private final UnsentResponses.Charge charge;
+
+        UnsentReply(ApiResponse unsent, Caller caller, ApiHandler api) {
+            AtomicReference<ApiResponse> current = new AtomicReference<>(unsent);
+            this.response = current;
+            this.charge = ApiDispatcher.of(api)
+                    .memory()
+                    .unsent()
+                    .charge(caller.address().orElse(null), unsent.body().length, () -> current.set(ABANDONED));
+        }
+    }
+
+    private void write(UnsentReply reply, AsyncWebRequest webRequest, HttpServletResponse response) throws Exception {
+        try {
+            write(requireNonNullElse(reply.response.get(), ABANDONED), webRequest, response);
+        } finally {
+            reply.charge.release();
+        }
     }
 
     private void write(ApiResponse reply, AsyncWebRequest webRequest, HttpServletResponse response) throws Exception {

@@ -3,10 +3,12 @@ package dev.muster.spring.sse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.memory.UnsentResponses;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.spring.sse.Connection.Ending;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -26,6 +28,8 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
 
     private final Connection connection;
     private final Duration stallTimeout;
+    private final UnsentResponses unsent;
+    private final Executor timer;
     private final Consumer<ClientStream> onClosed;
     private final AtomicInteger signals = new AtomicInteger();
 
@@ -36,12 +40,21 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
     private volatile boolean isDisconnected;
     private volatile boolean isClosed;
     private volatile boolean isKeepAliveDue;
+    private volatile boolean isRoomNeeded;
 
     // Only the draining thread uses these.
     private boolean isRequested;
+    private UnsentResponses.Charge lastWrite = UnsentResponses.Charge.NONE;
     private long lastReadyNanos = System.nanoTime();
 
-    ClientStream(Connection connection, Duration stallTimeout, Consumer<ClientStream> onClosed) {
+    ClientStream(
+            Connection connection,
+            Duration stallTimeout,
+            UnsentResponses unsent,
+            Executor timer,
+            Consumer<ClientStream> onClosed) {
+        this.unsent = unsent;
+        this.timer = timer;
         this.connection = connection;
         this.stallTimeout = stallTimeout;
         this.onClosed = onClosed;
@@ -135,10 +148,13 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
                 end(Ending.ABORTED);
             } else if (connection.isReady()) {
                 lastReadyNanos = System.nanoTime();
+                lastWrite.release();
+                isRoomNeeded = false;
                 if (!writeOrRequest()) {
                     return;
                 }
-            } else if (Duration.ofNanos(System.nanoTime() - lastReadyNanos).compareTo(stallTimeout) > 0) {
+            } else if (isRoomNeeded
+                    || Duration.ofNanos(System.nanoTime() - lastReadyNanos).compareTo(stallTimeout) > 0) {
                 end(Ending.STALLED);
             } else {
                 return;
@@ -155,7 +171,7 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
         if (event != null) {
             next = null;
             isRequested = false;
-            connection.write(event.toWireFormat().getBytes(UTF_8));
+            writeEvent(event.toWireFormat().getBytes(UTF_8));
         } else if (isKeepAliveDue) {
             isKeepAliveDue = false;
             connection.write(KEEP_ALIVE);
@@ -170,6 +186,21 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
         return true;
     }
 
+    /** Where stalled clients cannot be dropped, a stream without room ends instead, and its client reconnects. */
+    private void writeEvent(byte[] bytes) throws IOException {
+        if (connection.canDropClient() || unsent.admitsEvent(bytes.length)) {
+            lastWrite = unsent.charge(null, bytes.length, connection.canDropClient() ? this::giveUpRoom : () -> {});
+            connection.write(bytes);
+        } else {
+            end(Ending.ABORTED);
+        }
+    }
+
+    private void giveUpRoom() {
+        isRoomNeeded = true;
+        quietly(() -> timer.execute(this::drain));
+    }
+
     private void end(Ending ending) {
         close();
         connection.end(ending);
@@ -178,6 +209,7 @@ final class ClientStream implements Flow.Subscriber<ServerSentEvent> {
     private void close() {
         if (!isClosed) {
             isClosed = true;
+            lastWrite.release();
             onClosed.accept(this);
         }
     }

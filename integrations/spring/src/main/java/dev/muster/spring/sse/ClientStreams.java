@@ -1,5 +1,6 @@
 package dev.muster.spring.sse;
 
+import dev.muster.runtime.memory.HttpMemory;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -8,6 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 
@@ -22,6 +24,7 @@ final class ClientStreams implements SmartLifecycle, DisposableBean {
     static final Map<String, String> HEADERS = Map.of("Cache-Control", "no-store", "X-Accel-Buffering", "no");
 
     private final Duration stallTimeout;
+    private final Supplier<HttpMemory> memory;
     private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "muster-sse-keep-alive");
@@ -32,16 +35,23 @@ final class ClientStreams implements SmartLifecycle, DisposableBean {
     /** Initially false, because the web server starts before this bean does. */
     private volatile boolean isStopped;
 
-    ClientStreams(Duration keepAlive, Duration stallTimeout) {
+    ClientStreams(Duration keepAlive, Duration stallTimeout, Supplier<HttpMemory> memory) {
+        this.memory = memory;
         this.stallTimeout = stallTimeout;
         long millis = keepAlive.toMillis();
-        Future<?> unused = timer.scheduleWithFixedDelay(
-                () -> streams.forEach(ClientStream::keepAlive), millis, millis, TimeUnit.MILLISECONDS);
+        Future<?> unused = timer.scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void tick() {
+        if (!streams.isEmpty()) {
+            memory.get().unsent().reclaim();
+            streams.forEach(ClientStream::keepAlive);
+        }
     }
 
     /** Creates a stream that does nothing until it is signaled or {@linkplain #register registered}. */
     ClientStream create(Connection connection) {
-        return new ClientStream(connection, stallTimeout, streams::remove);
+        return new ClientStream(connection, stallTimeout, memory.get().unsent(), timer, streams::remove);
     }
 
     /** Starts a stream's keep-alive comments, or ends it if the application is shutting down. */

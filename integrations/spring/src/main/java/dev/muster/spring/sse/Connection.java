@@ -19,5 +19,10 @@ interface Connection {
 
     void write(byte[] bytes) throws IOException;
 
+    /** Returns whether {@link Ending#STALLED} frees the unsent bytes at once, without blocking a thread. */
+    default boolean canDropClient() {
+        return true;
+    }
+
     void end(Ending ending);
 }

@@ -2,8 +2,12 @@ package dev.muster.spring.sse;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.memory.HttpMemory;
 import java.time.Duration;
+import java.util.Optional;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
@@ -11,6 +15,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.util.function.SingletonSupplier;
 
 /** Lets the controllers of the application's web stack return {@code ServerSentEvents}. */
 @AutoConfiguration
@@ -27,10 +32,14 @@ final class ServerSentEventsAutoConfiguration {
     ServerSentEventsAutoConfiguration() {}
 
     @Bean
-    ClientStreams musterClientStreams(Environment environment) {
+    ClientStreams musterClientStreams(Environment environment, ObjectProvider<Node> node) {
         return new ClientStreams(
                 readDuration(environment, "spring.muster.sse.keep-alive", DEFAULT_KEEP_ALIVE),
-                readDuration(environment, "spring.muster.sse.stall-timeout", DEFAULT_STALL_TIMEOUT));
+                readDuration(environment, "spring.muster.sse.stall-timeout", DEFAULT_STALL_TIMEOUT),
+                SingletonSupplier.of(() -> Optional.ofNullable(node.getIfUnique())
+                        .map(Node::system)
+                        .map(HttpMemory::of)
+                        .orElseGet(HttpMemory::standalone)));
     }
 
     private static Duration readDuration(Environment environment, String key, Duration defaultValue) {

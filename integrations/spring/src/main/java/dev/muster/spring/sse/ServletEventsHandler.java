@@ -166,6 +166,11 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
         }
 
         @Override
+        public boolean canDropClient() {
+            return false;
+        }
+
+        @Override
         public void end(Ending ending) {
             result.setResult(null);
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.web.ServerSentEvent;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +73,7 @@ class ClientStreamTest {
 
     @Test
     void a_stream_that_opens_during_a_shutdown_ends_at_once() {
-        streams = new ClientStreams(NEVER, NEVER);
+        streams = new ClientStreams(NEVER, NEVER, HttpMemory::standalone);
         streams.stop();
 
         streams.register(streams.create(peer));
@@ -81,7 +82,7 @@ class ClientStreamTest {
     }
 
     private ClientStream open(Duration keepAlive, Duration stallTimeout) {
-        streams = new ClientStreams(keepAlive, stallTimeout);
+        streams = new ClientStreams(keepAlive, stallTimeout, HttpMemory::standalone);
         ClientStream stream = streams.create(peer);
         streams.register(stream);
         stream.onSubscribe(peer);

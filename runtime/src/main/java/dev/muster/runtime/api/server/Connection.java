@@ -6,6 +6,7 @@ import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.ApiSettings;
+import dev.muster.runtime.memory.UnsentResponses;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.foundation.json.ProblemType;
 import io.netty.buffer.Unpooled;
@@ -33,6 +34,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -85,6 +87,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final ApiDispatcher dispatcher;
     private final ApiSettings.Server settings;
     private final Quotas quotas;
+    private final @Nullable InetAddress address;
     private final boolean isOverLimit;
     private final @Nullable SslHandler tls;
     private final RequestDecoder decoder = new RequestDecoder(this);
@@ -114,6 +117,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.dispatcher = dispatcher;
         this.settings = settings;
         this.quotas = quotas;
+        this.address =
+                channel.remoteAddress() == null ? null : channel.remoteAddress().getAddress();
         this.isOverLimit = isOverLimit;
         this.tls = engine == null ? null : new SslHandler(engine);
     }
@@ -182,7 +187,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             IncomingRequest request = Objects.requireNonNull(incoming);
             request.append(content.content());
             if (part instanceof LastHttpContent) {
-                handle(request.toApiRequest(channel.remoteAddress().getAddress(), peerCertificates()));
+                handle(request.toApiRequest(address, peerCertificates()));
             }
         }
     }
@@ -192,7 +197,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (isOverLimit) {
             throw new ApiProblem(ProblemType.OVERLOADED, "This node has reached its limit of connections.");
         }
-        incoming = new IncomingRequest(head, dispatcher.settings().maxBodyBytes(), quotas.partialBodyBytes());
+        incoming = new IncomingRequest(
+                head,
+                dispatcher.settings().maxBodyBytes(),
+                dispatcher.memory().bodies().open(address));
         supportsChunks = head.protocolVersion().equals(HttpVersion.HTTP_1_1);
         isLastRequest |= !supportsChunks || !HttpUtil.isKeepAlive(head);
         if (HttpUtil.is100ContinueExpected(head)) {
@@ -216,7 +224,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void handle(ApiRequest request) {
         releaseIncoming();
         enter(State.HANDLING);
-        dispatcher.dispatch(request).thenAccept(response -> execute(() -> onResponse(response)));
+        dispatcher.dispatch(request, channel.eventLoop()).thenAccept(response -> execute(() -> onResponse(response)));
     }
 
     private void onResponse(ApiResponse response) {
@@ -300,23 +308,23 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Writes a message. Whatever the socket does not take at once counts against the quota of unsent bytes. */
+    /** Writes a message. Whatever the socket does not take at once is charged to the memory budget. */
     private void send(HttpObject message, int bytes, Runnable onWritten) {
         ChannelFuture write = channel.writeAndFlush(message);
-        int reservedBytes = write.isDone() ? 0 : bytes;
-        if (reservedBytes > 0 && !quotas.unsentBytes().tryAcquire(reservedBytes)) {
-            disconnect("too many responses are waiting for their clients");
-            return;
-        }
+        UnsentResponses.Charge charge = dispatcher
+                .memory()
+                .unsent()
+                .charge(
+                        null,
+                        write.isDone() ? 0 : bytes,
+                        () -> execute(() -> disconnect("its unread response takes memory that others need")));
         if (unfinishedWrites++ == 0) {
             sinceNanos = System.nanoTime();
         }
         write.addListener(done -> {
             unfinishedWrites--;
             sinceNanos = System.nanoTime();
-            if (reservedBytes > 0) {
-                quotas.unsentBytes().release(reservedBytes);
-            }
+            charge.release();
             if (!done.isSuccess()) {
                 abort(done.cause());
             } else if (channel.isOpen()) {
@@ -326,6 +334,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void checkTimeout() {
+        if (unfinishedWrites > 0) {
+            dispatcher.memory().unsent().reclaim();
+        }
         Duration elapsed = Duration.ofNanos(System.nanoTime() - sinceNanos);
         if (elapsed.compareTo(timeLimit()) < 0) {
             return;

@@ -3,6 +3,7 @@ package dev.muster.runtime.api.server;
 import dev.muster.runtime.api.ApiProblem;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.runtime.web.Utf8;
 import dev.muster.sharding.foundation.json.ProblemType;
 import io.netty.buffer.ByteBuf;
@@ -28,22 +29,18 @@ import org.jspecify.annotations.Nullable;
 
 /** A request whose head has arrived, and the part of its body so far. Throws {@link ApiProblem} to refuse it. */
 final class IncomingRequest {
-    /** Not counted against the quota, so that slow uploads cannot lock out ordinary requests. */
-    private static final int FREE_BODY_BYTES = 4 << 10;
-
     private static final byte[] NO_BODY = new byte[0];
     private static final Pattern ABSOLUTE_FORM = Pattern.compile("(?i)https?://([^/?@]+)(/.*)");
 
     private final HttpRequest head;
     private final String target;
     private final int maxBodyBytes;
-    private final Quota memory;
+    private final RequestBodies.Charge memory;
 
     private byte[] body = NO_BODY;
     private int length;
-    private int reservedBytes;
 
-    IncomingRequest(HttpRequest head, int maxBodyBytes, Quota memory) {
+    IncomingRequest(HttpRequest head, int maxBodyBytes, RequestBodies.Charge memory) {
         requireUnambiguous(head);
         this.head = head;
         this.target = toOriginForm(head);
@@ -115,12 +112,8 @@ final class IncomingRequest {
             throw tooLarge(maxBodyBytes);
         } else if (needed > body.length) {
             int capacity = Math.min(maxBodyBytes, Math.max(needed, 2 * body.length));
-            int extra = capacity - FREE_BODY_BYTES - reservedBytes;
-            if (extra > 0) {
-                if (!memory.tryAcquire(extra)) {
-                    throw new ApiProblem(ProblemType.OVERLOADED, "This node is receiving too many large bodies.");
-                }
-                reservedBytes += extra;
+            if (!memory.tryResize(capacity)) {
+                throw ApiProblem.noRoomForBody();
             }
             body = Arrays.copyOf(body, capacity);
         }
@@ -144,12 +137,9 @@ final class IncomingRequest {
                 length == body.length ? body : Arrays.copyOf(body, length));
     }
 
-    /** Returns the body's memory to the quota. */
+    /** Returns the body's memory to the budget. */
     void release() {
-        if (reservedBytes > 0) {
-            memory.release(reservedBytes);
-            reservedBytes = 0;
-        }
+        memory.close();
     }
 
     private static ApiProblem tooLarge(int maxBodyBytes) {

@@ -14,6 +14,8 @@ import dev.muster.runtime.api.server.ApiServerTest.Counter;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.ConnectException;
@@ -140,7 +142,7 @@ class ApiServerLimitsTest {
 
     @Test
     void stalled_uploads_use_bounded_memory_and_do_not_lock_out_small_requests() throws IOException {
-        node = builder().settings(Map.of("muster.api.max-body", "64 KiB")).start();
+        node = builder().settings(Map.of("muster.memory-budget", "2 MiB")).start();
         String large = post("Counter/a/Get", " ".repeat(65_000) + "{}");
 
         for (int index = 0; index < 40; index++) {
@@ -153,6 +155,23 @@ class ApiServerLimitsTest {
             client.close();
         }
         awaitStatus(large, 200);
+        await().atMost(PATIENCE).until(() -> budget().usedBytes(MemoryUse.BODIES) == 0);
+    }
+
+    @Test
+    void clients_that_do_not_read_are_disconnected_to_make_room_for_one_that_does() throws IOException {
+        node = builder().settings(Map.of("muster.memory-budget", "2 MiB")).start();
+        String huge = post("Counter/a/Repeat", "{\"text\":\"x\",\"times\":8000000}");
+
+        connect().send(huge);
+        connect().send(huge);
+
+        await().atMost(PATIENCE).until(() -> budget().refusals(MemoryUse.UNSENT_REPLIES) > 0);
+        assertThat(statusOf(LARGE_REPLY)).isEqualTo(200);
+        for (RawClient client : clients) {
+            client.close();
+        }
+        await().atMost(PATIENCE).until(() -> budget().usedBytes(MemoryUse.UNSENT_REPLIES) == 0);
     }
 
     @Test
@@ -281,6 +300,10 @@ class ApiServerLimitsTest {
         return ApiServerTest.counterNode(data)
                 .entity(Gate.class, () -> new Gate(waiting, opened))
                 .api(api -> api.expose(Gate.class, Gate.Pass.class));
+    }
+
+    private MemoryBudget budget() {
+        return MemoryBudget.of(node.system());
     }
 
     private RawClient connect() throws IOException {

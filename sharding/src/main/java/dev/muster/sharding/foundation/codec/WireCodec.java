@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.codec;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
@@ -99,6 +100,11 @@ public final class WireCodec {
         } catch (IOException failure) {
             throw new UnserializableMessage("an encoded value cannot be read: " + failure.getMessage(), failure);
         }
+    }
+
+    /** Returns a parser that reads an encoded value token by token. */
+    public static JsonParser createParser(byte[] bytes) throws IOException {
+        return MAPPER.createParser(bytes);
     }
 
     /** Returns a generator that encodes a value token by token. */

@@ -2,7 +2,8 @@ package dev.muster.sharding.foundation.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.WireCodec;
@@ -14,19 +15,21 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.Map;
 import java.util.UUID;
 
 /**
  * Writes an encoded value as JSON. The shape supplies what the encoding does not show, such as which bytes are a UUID.
+ * It copies token by token, because a tree would take many times the size of the value.
  */
 final class CborToJson {
     private static final JsonFactory FACTORY = new JsonFactory();
 
+    private final JsonParser in;
     private final JsonGenerator out;
     private final boolean omitsNulls;
 
-    private CborToJson(JsonGenerator out, boolean omitsNulls) {
+    private CborToJson(JsonParser in, JsonGenerator out, boolean omitsNulls) {
+        this.in = in;
         this.out = out;
         this.omitsNulls = omitsNulls;
     }
@@ -34,94 +37,117 @@ final class CborToJson {
     /** Returns one line of JSON in UTF-8. */
     static byte[] convert(ValueShape shape, Cbor encoded, boolean omitsNulls) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator out = FACTORY.createGenerator(bytes)) {
-            new CborToJson(out, omitsNulls).write(shape, WireCodec.readTree(encoded.bytes()));
+        try (JsonParser in = WireCodec.createParser(encoded.bytes());
+                JsonGenerator out = FACTORY.createGenerator(bytes)) {
+            in.nextToken();
+            new CborToJson(in, out, omitsNulls).write(shape);
         } catch (IOException e) {
             throw new UnserializableMessage("failed to write a value as JSON: " + e.getMessage(), e);
         }
         return bytes.toByteArray();
     }
 
-    private void write(ValueShape shape, JsonNode value) throws IOException {
-        if (value.isNull()) {
+    /** Writes the value that begins at the current token. */
+    private void write(ValueShape shape) throws IOException {
+        if (!in.hasCurrentToken()) {
+            throw new IOException("its encoding does not match its type");
+        } else if (in.hasToken(JsonToken.VALUE_NULL)) {
             out.writeNull();
         } else if (shape instanceof ValueShape.OrNull nullable) {
-            write(nullable.value(), value);
+            write(nullable.value());
         } else if (shape instanceof Scalar scalar) {
-            writeScalar(scalar, value);
+            writeScalar(scalar);
         } else if (shape instanceof ValueShape.Sequence sequence) {
             out.writeStartArray();
-            for (JsonNode element : value) {
-                write(sequence.element(), element);
+            if (in.isExpectedStartArrayToken()) {
+                while (in.nextToken() != JsonToken.END_ARRAY) {
+                    write(sequence.element());
+                }
             }
             out.writeEndArray();
         } else if (shape instanceof ValueShape.Dictionary dictionary) {
             out.writeStartObject();
-            for (Map.Entry<String, JsonNode> entry : value.properties()) {
-                out.writeFieldName(entry.getKey());
-                write(dictionary.value(), entry.getValue());
+            while (in.nextToken() == JsonToken.FIELD_NAME) {
+                out.writeFieldName(in.currentName());
+                in.nextToken();
+                write(dictionary.value());
             }
             out.writeEndObject();
         } else if (shape instanceof ValueShape.Struct struct) {
             out.writeStartObject();
-            writeProperties(struct, value);
+            writeProperties(struct);
             out.writeEndObject();
         } else if (shape instanceof Union union) {
-            writeVariant(union, value);
+            writeVariant(union);
         } else if (shape instanceof ValueShape.Text text && text.type() == OffsetDateTime.class) {
             // OffsetDateTime.toString omits zero seconds, which RFC 3339 requires.
-            out.writeString(DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.parse(value.asText())));
+            out.writeString(DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.parse(in.getText())));
         } else {
-            out.writeString(value.asText());
+            out.writeString(in.getText());
         }
     }
 
-    private void writeScalar(Scalar scalar, JsonNode value) throws IOException {
+    private void writeScalar(Scalar scalar) throws IOException {
         switch (scalar) {
-            case VOID -> out.writeNull();
-            case BOOLEAN -> out.writeBoolean(value.booleanValue());
-            case BYTE, SHORT, INT, LONG, BIG_INTEGER -> {
-                if (value.canConvertToLong()
-                        && value.longValue() >= -JsonNumbers.MAX_SAFE_INTEGER
-                        && value.longValue() <= JsonNumbers.MAX_SAFE_INTEGER) {
-                    out.writeNumber(value.longValue());
-                } else {
-                    out.writeString(value.asText());
-                }
+            case VOID -> {
+                in.skipChildren();
+                out.writeNull();
             }
-            case FLOAT -> out.writeNumber(value.floatValue());
-            case DOUBLE -> out.writeNumber(value.doubleValue());
-            case BIG_DECIMAL -> out.writeString(value.decimalValue().toString());
-            case BYTES -> out.writeBinary(value.binaryValue());
+            case BOOLEAN -> out.writeBoolean(in.getBooleanValue());
+            case BYTE, SHORT, INT, LONG, BIG_INTEGER -> writeInteger();
+            case FLOAT -> out.writeNumber(in.getFloatValue());
+            case DOUBLE -> out.writeNumber(in.getDoubleValue());
+            case BIG_DECIMAL -> out.writeString(in.getDecimalValue().toString());
+            case BYTES -> out.writeBinary(in.getBinaryValue());
             case UUID -> {
-                ByteBuffer bits = ByteBuffer.wrap(value.binaryValue());
+                ByteBuffer bits = ByteBuffer.wrap(in.getBinaryValue());
                 out.writeString(new UUID(bits.getLong(), bits.getLong()).toString());
             }
-            case CHARACTER, STRING -> out.writeString(value.asText());
+            case CHARACTER, STRING -> out.writeString(in.getText());
         }
     }
 
-    /** An enum is encoded as an array of its name and its constant, and a record as an object. */
-    private void writeVariant(Union union, JsonNode value) throws IOException {
-        String name = (value.isArray() ? value.path(0) : value.path(Union.TYPE_PROPERTY)).asText();
+    private void writeInteger() throws IOException {
+        if (in.getNumberType() == JsonParser.NumberType.BIG_INTEGER
+                && in.getBigIntegerValue().bitLength() >= Long.SIZE) {
+            out.writeString(in.getBigIntegerValue().toString());
+            return;
+        }
+        long value = in.getLongValue();
+        if (value >= -JsonNumbers.MAX_SAFE_INTEGER && value <= JsonNumbers.MAX_SAFE_INTEGER) {
+            out.writeNumber(value);
+        } else {
+            out.writeString(Long.toString(value));
+        }
+    }
+
+    /** An enum is encoded as an array of its name and its constant, and a record as an object that starts with its name. */
+    private void writeVariant(Union union) throws IOException {
+        in.nextValue();
+        String name = in.getText();
         out.writeStartObject();
         out.writeStringField(Union.TYPE_PROPERTY, name);
         if (union.variants().get(name) instanceof ValueShape.Struct struct) {
-            writeProperties(struct, value);
+            writeProperties(struct);
         } else {
-            out.writeStringField(Union.ENUM_PROPERTY, value.path(1).asText());
+            in.nextToken();
+            out.writeStringField(Union.ENUM_PROPERTY, in.getText());
+            in.nextToken();
         }
         out.writeEndObject();
     }
 
-    private void writeProperties(ValueShape.Struct struct, JsonNode object) throws IOException {
-        for (Map.Entry<String, ValueShape.Property> property :
-                struct.properties().entrySet()) {
-            JsonNode value = object.get(property.getKey());
-            if (value != null
-                    && !(omitsNulls && value.isNull() && property.getValue().isNullByDefault())) {
-                out.writeFieldName(property.getKey());
-                write(property.getValue().shape(), value);
+    /** Writes the remaining properties of the current object. */
+    private void writeProperties(ValueShape.Struct struct) throws IOException {
+        while (in.nextToken() == JsonToken.FIELD_NAME) {
+            String name = in.currentName();
+            ValueShape.Property property = struct.properties().get(name);
+            boolean isNull = in.nextToken() == JsonToken.VALUE_NULL;
+            if (property == null || (omitsNulls && isNull && property.isNullByDefault())) {
+                in.skipChildren();
+            } else {
+                out.writeFieldName(name);
+                write(property.shape());
             }
         }
     }

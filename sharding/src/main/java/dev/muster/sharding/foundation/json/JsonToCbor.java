@@ -14,7 +14,6 @@ import java.net.URI;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -160,15 +159,16 @@ final class JsonToCbor {
     }
 
     private void writeSequence(ValueShape.Sequence sequence, @Nullable Object value, JsonPath path) throws IOException {
-        if (!(value instanceof List<?> elements)) {
+        if (!(value instanceof Collection<?> elements)) {
             throw JsonTree.wrongType(path, "an array", value);
         }
         if (sequence.isSet()) {
             countHashedEntries(sequence.element(), elements.size(), path);
         }
         out.writeStartArray();
-        for (int index = 0; index < elements.size(); index++) {
-            write(sequence.element(), elements.get(index), path.element(index));
+        int index = 0;
+        for (Object element : elements) {
+            write(sequence.element(), element, path.element(index++));
         }
         out.writeEndArray();
     }
@@ -261,10 +261,10 @@ final class JsonToCbor {
 
     @SuppressWarnings("unchecked") // JsonTree creates no other maps.
     private static Map<String, @Nullable Object> requireObject(@Nullable Object value, JsonPath path) {
-        if (!(value instanceof Map)) {
+        if (!(JsonTree.read(value) instanceof Map<?, ?> properties)) {
             throw JsonTree.wrongType(path, "an object", value);
         }
-        return (Map<String, @Nullable Object>) value;
+        return (Map<String, @Nullable Object>) properties;
     }
 
     private static String listNames(Collection<String> names) {

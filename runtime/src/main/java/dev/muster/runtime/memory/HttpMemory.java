@@ -1,0 +1,38 @@
+package dev.muster.runtime.memory;
+
+import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import java.util.Map;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+
+/** The accounts that all HTTP servers of one node share. Thread safe. */
+public record HttpMemory(RequestBodies bodies, UnsentResponses unsent) implements Extension {
+    /**
+     * This much of each request and response is not charged. The limits on connections and requests bound the sum, so
+     * large transfers cannot lock out ordinary calls, and those take no lock.
+     */
+    static final int FREE_BYTES = 4 << 10;
+
+    private static final AbstractExtensionId<HttpMemory> ID = new AbstractExtensionId<>() {
+        @Override
+        public HttpMemory createExtension(ExtendedActorSystem system) {
+            return chargingTo(MemoryBudget.of(system));
+        }
+    };
+
+    public static HttpMemory of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Creates accounts with a budget of the default size, for a server that runs without a node. */
+    public static HttpMemory standalone() {
+        return chargingTo(MemoryBudget.fromConfig(ConfigFactory.parseMap(Map.of("muster.memory-budget", "auto"))));
+    }
+
+    public static HttpMemory chargingTo(MemoryBudget budget) {
+        return new HttpMemory(new RequestBodies(budget), new UnsentResponses(budget, System::nanoTime));
+    }
+}

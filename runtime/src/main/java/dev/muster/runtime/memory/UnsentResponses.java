@@ -1,0 +1,162 @@
+package dev.muster.runtime.memory;
+
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges responses and events that wait for their client to {@link MemoryUse#UNSENT_REPLIES}. Thread safe.
+ *
+ * <p>A response cannot be refused, because its request has already run. Room is made instead by disconnecting the
+ * client that has waited longest, so that clients which do not read cannot displace those that do. All HTTP clients
+ * together are one holder of the budget, which leaves room for replies to other nodes. Beyond that share, a client has
+ * one second to read. Beyond the ceiling, it has no time at all.
+ */
+public final class UnsentResponses {
+    static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long MIN_CEILING_BYTES = 32 << 20;
+
+    private final MemoryBudget budget;
+    private final LongSupplier nanoClock;
+    private final long ceilingBytes;
+
+    /** The responses whose client has not been disconnected, oldest first. Guarded by this, as are all writes below. */
+    private final Set<Entry> waiting = new LinkedHashSet<>();
+
+    private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
+    private volatile long waitingBytes;
+
+    /** Includes responses whose server has not yet let go of a disconnected client. */
+    private volatile long chargedBytes;
+
+    /** The memory of one response or event. */
+    public interface Charge {
+        Charge NONE = () -> {};
+
+        /** Releases the memory. Further calls have no effect. */
+        void release();
+    }
+
+    UnsentResponses(MemoryBudget budget, LongSupplier nanoClock) {
+        this.budget = budget;
+        this.nanoClock = nanoClock;
+        this.ceilingBytes = Math.max(MIN_CEILING_BYTES, budget.limitBytes() / 2);
+    }
+
+    /**
+     * Charges a response until it has been written or its connection has closed.
+     *
+     * @param address the client's address, or null if {@link #admits} need not consider this response
+     * @param disconnect drops the client. It runs at most once and never after the release, on any thread and under a
+     *     lock, so it must neither block nor throw
+     */
+    public Charge charge(@Nullable InetAddress address, long bytes, Runnable disconnect) {
+        if (bytes <= HttpMemory.FREE_BYTES) {
+            return Charge.NONE;
+        }
+        Entry entry = new Entry(address, bytes, disconnect, nanoClock.getAsLong());
+        add(entry);
+        return entry;
+    }
+
+    /**
+     * Returns whether a new call may start, and counts a refusal if not. A server that is blocked in a write may be
+     * unable to disconnect its client, so this is what bounds its responses.
+     */
+    public boolean admits(@Nullable InetAddress address) {
+        if (chargedBytes <= ceilingBytes || address == null || !isWaitingFor(address)) {
+            return true;
+        }
+        budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
+        return false;
+    }
+
+    /** Like {@link #admits}, for the next event of a stream on such a server. */
+    public boolean admitsEvent(long bytes) {
+        if (bytes <= HttpMemory.FREE_BYTES || chargedBytes <= ceilingBytes) {
+            return true;
+        }
+        budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
+        return false;
+    }
+
+    /** Disconnects stalled clients if their room is needed. Servers call this periodically while a write waits. */
+    public void reclaim() {
+        if (waitingBytes > 0) {
+            disconnectOldest();
+        }
+    }
+
+    private synchronized boolean isWaitingFor(InetAddress address) {
+        return countByAddress.containsKey(address);
+    }
+
+    private synchronized void add(Entry entry) {
+        budget.charge(MemoryUse.UNSENT_REPLIES, entry.bytes);
+        chargedBytes += entry.bytes;
+        waitingBytes += entry.bytes;
+        waiting.add(entry);
+        if (entry.address != null) {
+            countByAddress.merge(entry.address, 1, Integer::sum);
+        }
+        disconnectOldest();
+    }
+
+    /** Spares the last response, so that one of any size can be sent. */
+    private synchronized void disconnectOldest() {
+        while (waiting.size() > 1) {
+            Entry oldest = waiting.iterator().next();
+            long roomBytes = budget.room(MemoryUse.UNSENT_REPLIES) + chargedBytes - waitingBytes;
+            boolean isStalled = nanoClock.getAsLong() - oldest.sinceNanos >= GRACE_NANOS;
+            if (waitingBytes <= ceilingBytes && (waitingBytes <= roomBytes || !isStalled)) {
+                return;
+            }
+            waiting.remove(oldest);
+            waitingBytes -= oldest.bytes;
+            budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
+            oldest.disconnect.run();
+        }
+    }
+
+    private synchronized void remove(Entry entry) {
+        if (entry.isReleased) {
+            return;
+        }
+        entry.isReleased = true;
+        budget.release(MemoryUse.UNSENT_REPLIES, entry.bytes);
+        chargedBytes -= entry.bytes;
+        if (waiting.remove(entry)) {
+            waitingBytes -= entry.bytes;
+        }
+        if (entry.address != null) {
+            countByAddress.computeIfPresent(entry.address, (address, count) -> count == 1 ? null : count - 1);
+        }
+    }
+
+    private final class Entry implements Charge {
+        final @Nullable InetAddress address;
+        final long bytes;
+        final Runnable disconnect;
+        final long sinceNanos;
+        boolean isReleased;
+
+        Entry(@Nullable InetAddress address, long bytes, Runnable disconnect, long sinceNanos) {
+            this.address = address;
+            this.bytes = bytes;
+            this.disconnect = disconnect;
+            this.sinceNanos = sinceNanos;
+        }
+
+        @Override
+        public void release() {
+            remove(this);
+        }
+    }
+}
