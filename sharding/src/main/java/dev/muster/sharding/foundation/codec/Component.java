@@ -75,7 +75,8 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
 
     /** Returns the component's type, with the type arguments of {@code owner} filled in. */
     JavaType resolveType(JavaType owner) {
-        return WireCodec.typeFactory().resolveMemberType(field.getGenericType(), owner.getBindings());
+        // Unlike the shared factory, this one caches generic types, which matters when a snapshot is compared.
+        return Mappers.of(owner).wire().getTypeFactory().resolveMemberType(field.getGenericType(), owner.getBindings());
     }
 
     boolean isMutable() {
