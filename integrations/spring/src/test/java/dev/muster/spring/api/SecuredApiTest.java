@@ -5,7 +5,10 @@ import static dev.muster.spring.api.RunningApi.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.Node;
 import dev.muster.runtime.api.Caller;
+import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.spring.api.RunningApi.Stack;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -308,6 +311,33 @@ class SecuredApiTest {
 
             assertThat(describe(response.join())).isEqualTo("200 \"open\"");
             closed.join();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void a_body_is_refused_while_the_memory_budget_has_no_room(Stack stack, @TempDir Path data) {
+        try (RunningApi app = RunningApi.start(
+                SecuredApplication.class,
+                stack,
+                data,
+                RunningApi.newClient().build(),
+                "shop.secured=true",
+                "spring.muster.api.path-prefix=/api",
+                "spring.security.user.password=" + SecuredApplication.PASSWORDS.encode("pw"))) {
+            RequestBodies bodies =
+                    HttpMemory.of(app.context().getBean(Node.class).system()).bodies();
+            HttpRequest.Builder large = app.post("/api/entities/Counter/a/Add", " ".repeat(20_000) + "{\"by\": 1}")
+                    .header("Authorization", LOGIN);
+
+            try (RequestBodies.Charge everything = bodies.open(null)) {
+                assertThat(everything.tryResize(Runtime.getRuntime().maxMemory()))
+                        .isTrue();
+                assertThat(app.send(large)).startsWith("429 ").contains("not-applied");
+            }
+
+            assertThat(app.send(large)).isEqualTo("200 1");
         }
     }
 
