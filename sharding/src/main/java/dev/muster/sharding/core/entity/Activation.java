@@ -50,6 +50,9 @@ public final class Activation extends EntityMailbox {
     private final Conditions conditions = new ActivationConditions(this);
     private @Nullable EntityInstance instance;
     private EntityStorage storage = EntityStorage.NONE;
+    private boolean isCountedAsActive;
+
+    /** Null until the entity has recovered and others have made room for it. */
     private @Nullable EvictionEntry<MailboxRunner> evictionEntry;
 
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
@@ -381,10 +384,15 @@ public final class Activation extends EntityMailbox {
     private void occupyCapacity() {
         isOnFailureStreak =
                 entities().restartTracker().failureStreak(entityId()).count() > 0;
-        evictionEntry = entities().onActivated(this);
+        isCountedAsActive = true;
+        entities().counters().activeEntities.increment();
     }
 
     private void releaseCapacity() {
+        if (isCountedAsActive) {
+            isCountedAsActive = false;
+            entities().counters().activeEntities.decrement();
+        }
         EvictionEntry<MailboxRunner> removed = evictionEntry;
         evictionEntry = null;
         if (removed != null) {
@@ -428,6 +436,9 @@ public final class Activation extends EntityMailbox {
     }
 
     private void runOnActivate() {
+        if (evictionEntry == null) {
+            evictionEntry = entities().onRecovered(this);
+        }
         Throwable failure = requireInstance().runOnActivate();
         InputQueue queue = queueIfPresent();
         if (failure != null) {
@@ -555,6 +566,7 @@ public final class Activation extends EntityMailbox {
         EntityInstance current = instance;
         return (isActive() || lifecycle().phase() == Phase.WRITING)
                 && current != null
+                && evictionEntry != null
                 && !current.hasWorkInFlight()
                 && !current.isWatched() // Its next poll would activate it again at once, and evict another one.
                 && !conditions.hasBacklog();

@@ -210,9 +210,11 @@ public final class LocalEntities {
         });
     }
 
-    /** Adds an entity to the passivation policy, and evicts others if the capacity is exceeded. */
-    EvictionEntry<MailboxRunner> onActivated(MailboxRunner activation) {
-        counters.activeEntities.increment();
+    /**
+     * Adds an entity to the passivation policy, and evicts others if the capacity is exceeded. Entities that are still
+     * recovering do not count, because a flood of them would evict every entity that is in use.
+     */
+    EvictionEntry<MailboxRunner> onRecovered(MailboxRunner activation) {
         EvictionEntry<MailboxRunner> entry;
         List<MailboxRunner> evicted;
         synchronized (passivation) {
@@ -235,7 +237,6 @@ public final class LocalEntities {
 
     /** Removes an entity from the passivation policy. */
     void onDeactivated(EvictionEntry<MailboxRunner> entry) {
-        counters.activeEntities.decrement();
         synchronized (passivation) {
             passivation.remove(entry);
         }

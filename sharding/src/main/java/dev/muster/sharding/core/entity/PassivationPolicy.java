@@ -70,7 +70,7 @@ public final class PassivationPolicy<T extends Evictable> {
         this.ageStartNanos = nowNanos;
     }
 
-    /** Starts tracking an entity that is being activated. */
+    /** Starts tracking an entity that has recovered. */
     public EvictionEntry<T> add(T entity) {
         EvictionEntry<T> entry = new EvictionEntry<>(entity, nextArrivalOrder++);
         sampleAndInsert(entry);
