@@ -20,7 +20,6 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.sqlite.SQLiteJDBCLoader;
 
 /** Gives an application a class loader of its own, as a redeployment or a restart by Spring DevTools does. */
 @Tag("slow")
@@ -110,10 +109,6 @@ class ClassUnloadingTest {
 
     @Test
     void a_closed_node_does_not_keep_the_class_loader() throws Exception {
-        // The driver runs a process when it is loaded, and the JDK thread that reaps it inherits the loader for a
-        // minute.
-        SQLiteJDBCLoader.initialize();
-
         awaitCollected(runInOwnLoader(OnNode.class));
     }
 

@@ -1,10 +1,12 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.sqlite.SQLiteJDBCLoader;
 
 /**
@@ -24,21 +26,34 @@ final class NativeLibrary {
      *
      * @throws SQLException if it cannot be loaded; the message gives the cause and the remedy
      */
-    @SuppressWarnings("CatchingUnchecked") // The driver declares only Exception.
     static synchronized void load(Path journalDirectory) throws SQLException {
         if (isLoaded) {
             return;
         }
         boolean isRedirected = redirectTempDirectoryIfUnusable(journalDirectory);
         try {
-            SQLiteJDBCLoader.initialize();
+            // The driver runs a process, for which the JDK starts a thread.
+            Exception unusable =
+                    NodeThreads.callDetached(NativeLibrary::initializeDriver).orElse(null);
+            if (unusable != null) {
+                throw new SQLException("Failed to load SQLite's native library: " + unusable.getMessage(), unusable);
+            }
             isLoaded = true;
-        } catch (Exception unusable) {
-            throw new SQLException("Failed to load SQLite's native library: " + unusable.getMessage(), unusable);
         } finally {
             if (isRedirected) {
                 System.clearProperty(TMPDIR_PROPERTY);
             }
+        }
+    }
+
+    /** Returns the failure, if there is one. */
+    @SuppressWarnings("CatchingUnchecked") // The driver declares only Exception.
+    private static Optional<Exception> initializeDriver() {
+        try {
+            SQLiteJDBCLoader.initialize();
+            return Optional.empty();
+        } catch (Exception unusable) {
+            return Optional.of(unusable);
         }
     }
 
