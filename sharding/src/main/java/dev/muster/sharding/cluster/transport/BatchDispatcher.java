@@ -59,6 +59,9 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
                 ? tellReplyTo
                 : newRemoteAsk(correlationId, timeoutMillis, protocol);
         RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
+        if (!replyTo.isOneWay() && replyStream().refuseIfRepliesAreBackedUp(withReplyTo)) {
+            return;
+        }
         dispatchSafely(() -> {
             Admission admission = transport.handler().onRequest(from, shard, epoch, withReplyTo);
             if (admission != Admission.ACCEPTED && replyTo.isOneWay()) {

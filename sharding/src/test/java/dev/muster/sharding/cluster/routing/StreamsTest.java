@@ -511,6 +511,30 @@ class StreamsTest {
     }
 
     @Test
+    void asks_from_a_node_that_does_not_take_its_replies_are_refused_and_not_applied() {
+        AtomicInteger applied = new AtomicInteger();
+        right.takes(Taking.each((by, delivery) -> applied.incrementAndGet()));
+        left.takes(Taking.each((by, delivery) -> awaitOpen()));
+        right.streamsTo(left).offer(1, 1, tell("a", 1));
+        EncodedReply large = new EncodedReply(ReplyStatus.SUCCESS, "", new Cbor(new byte[1 << 20]));
+        IntStream.range(0, 100)
+                .forEach(number ->
+                        right.streamsTo(left).streamForKey("a".hashCode()).sendReply(Long.MAX_VALUE, large));
+        PendingAsk<Long> ask = left.ask("a", LONG);
+
+        left.streamsTo(right).offer(1, 1, asking(ask, 1));
+        await(() -> right.tallies.overloads.sum() == 1);
+        stalled.countDown();
+
+        assertThat(ask)
+                .failsWithin(1, TimeUnit.MINUTES)
+                .withThrowableThat()
+                .withCauseInstanceOf(dev.muster.sharding.Overloaded.class);
+        assertThat(applied).hasValue(0);
+        assertThat(right.tallies.unsentReplies.sum()).isZero();
+    }
+
+    @Test
     void a_sender_of_an_earlier_release_is_delayed_but_not_starved() {
         right.isOtherOfFirstRelease = true;
         long startNanos = System.nanoTime();
