@@ -196,6 +196,7 @@ final class ReleaseHost<E extends Entity<E>> {
     void leave() {
         ShardHost left = host;
         left.passivateAll();
+        left.handBackQueues(request -> false);
         Awaitility.await().until(() -> left.activations().isEmpty());
         host = new ShardHost(entities, 1, owner);
     }

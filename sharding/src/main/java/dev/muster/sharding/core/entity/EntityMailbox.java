@@ -64,6 +64,11 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
         return entityType() + " [" + id + "]";
     }
 
+    @Override
+    public final boolean hasLease() {
+        return entities().hasLease();
+    }
+
     final ShardContext shard() {
         return shard;
     }

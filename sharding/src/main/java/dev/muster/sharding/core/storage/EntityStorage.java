@@ -23,6 +23,11 @@ public interface EntityStorage {
 
     /** The entity that this storage belongs to, and that receives its results. Thread safe. */
     interface Client extends RunningEntity {
+        /** Returns whether the node has a lease, without which the entity must not take a fence. */
+        default boolean hasLease() {
+            return true;
+        }
+
         /**
          * Enqueues a {@link Report} or a {@link Continuation} in the entity's mailbox. Returns false if the mailbox is
          * closed.

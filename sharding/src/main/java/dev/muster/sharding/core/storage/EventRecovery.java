@@ -192,6 +192,11 @@ final class EventRecovery implements PagedReplay.Listener {
     }
 
     @Override
+    public boolean hasLease() {
+        return storage.entity().hasLease();
+    }
+
+    @Override
     public void onEntry(JournalEntry entry) {
         if (!(entry.payload() instanceof Envelope stored)) {
             recordForeignItem("event", entry.sequenceNr(), entry.payload());

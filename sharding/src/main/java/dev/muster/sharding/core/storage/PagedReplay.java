@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.store.JournalEntry;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.ReplayMemory;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
@@ -48,6 +49,11 @@ final class PagedReplay {
         void onCompleted(long highestSequenceNr);
 
         void onFailed(Throwable cause);
+
+        /** Returns whether this node may still act as the entity's owner. */
+        default boolean hasLease() {
+            return true;
+        }
     }
 
     private final JournalSession session;
@@ -104,8 +110,14 @@ final class PagedReplay {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The listener receives the outcome.
     private void read(long chargedBytes) {
+        boolean isFirstRead = page == null;
         ReplayPage next = new ReplayPage(memory, budget, readTo, chargedBytes, !isThroughPlugin);
         page = next;
+        if (isThroughPlugin && !isFirstRead && !listener.hasLease()) { // It would fence off the new owner.
+            next.release();
+            listener.onFailed(new NotOwner("its node lost its lease during the recovery"));
+            return;
+        }
         session.read(nextFromNr, maxEntries, next)
                 .whenComplete((highest, failure) -> runLater(() -> {
                     if (failure == null) {

@@ -2,11 +2,13 @@ package dev.muster.sharding.core.storage;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.StubStore;
 import dev.muster.sharding.core.journal.SystemStore;
@@ -37,6 +39,7 @@ class PagedReplayTest {
     private final SystemStore store = new ListStore().toSystemStore();
     private MemoryBudget budget = new MemoryBudget(64L * MEGABYTE);
     private boolean isPlugin = true;
+    private boolean hasLease = true;
     private int readCount;
     private long peakBytes;
 
@@ -79,6 +82,17 @@ class PagedReplayTest {
 
         assertThat(recoveries).allMatch(recovery -> recovery.entries.equals(stored) && recovery.highestNr == 20);
         assertThat(peakBytes).isLessThan(2L * MEGABYTE);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void a_node_without_a_lease_does_not_take_the_fence_for_another_page() {
+        write(1, 40_000, 10, "a");
+        new Recovery();
+        hasLease = false;
+
+        assertThatThrownBy(this::runSteps).hasCauseInstanceOf(NotOwner.class);
+        assertThat(readCount).isOne();
         assertThat(budget.usedBytes()).isZero();
     }
 
@@ -186,6 +200,11 @@ class PagedReplayTest {
         @Override
         public void onEntry(JournalEntry entry) {
             entries.add(entry);
+        }
+
+        @Override
+        public boolean hasLease() {
+            return hasLease;
         }
 
         @Override
