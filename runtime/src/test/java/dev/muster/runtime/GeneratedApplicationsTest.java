@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.Feature;
 import dev.muster.runtime.generator.GeneratedApplication;
 import dev.muster.runtime.generator.RarePath;
@@ -11,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks Muster's guarantees on random applications; the package {@code generator} describes how. */
 class GeneratedApplicationsTest {
-    private static final SeedSearch SEARCH =
-            new SeedSearch(GeneratedApplication::new, List.of(Feature.values(), RarePath.values()));
+    private static final SeedSearch SEARCH = new SeedSearch(
+            GeneratedApplication::new, List.of(Feature.values(), RarePath.values(), BudgetPath.values()));
 
     @Test
     void a_few_generated_applications_keep_all_guarantees() {

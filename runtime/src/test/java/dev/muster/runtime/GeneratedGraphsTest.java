@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.graphs.Change;
 import dev.muster.runtime.generator.graphs.GeneratedGraphs;
 import dev.muster.runtime.generator.graphs.GraphPath;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Checks the guarantees of workflows on random graphs; the package {@code generator.graphs} describes how. */
 class GeneratedGraphsTest {
     private static final SeedSearch SEARCH =
-            new SeedSearch(GeneratedGraphs::new, List.<Enum<?>[]>of(GraphPath.values(), Change.values()));
+            new SeedSearch(GeneratedGraphs::new, List.of(GraphPath.values(), Change.values(), BudgetPath.values()));
 
     @Test
     void a_few_generated_graphs_keep_all_guarantees() {

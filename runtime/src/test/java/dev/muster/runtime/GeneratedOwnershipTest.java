@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.ownership.GeneratedOwnership;
 import dev.muster.runtime.generator.ownership.OwnershipPath;
 import dev.muster.runtime.generator.ownership.PlantedFault;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks for stale reads and overlapping lock holders; the package {@code generator.ownership} describes how. */
 class GeneratedOwnershipTest {
     private static final SeedSearch SEARCH =
-            new SeedSearch(GeneratedOwnership::new, List.<Enum<?>[]>of(OwnershipPath.values()));
+            new SeedSearch(GeneratedOwnership::new, List.of(OwnershipPath.values(), BudgetPath.values()));
 
     @Test
     void a_few_generated_workloads_see_one_owner() {

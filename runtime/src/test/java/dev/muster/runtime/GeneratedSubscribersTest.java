@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.live.GeneratedSubscribers;
 import dev.muster.runtime.generator.live.LivePath;
 import dev.muster.runtime.generator.live.PlantedFault;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks the guarantees of watches, event feeds and topics; the package {@code generator.live} describes how. */
 class GeneratedSubscribersTest {
     private static final SeedSearch SEARCH = new SeedSearch(
-            seed -> new GeneratedSubscribers(seed, PlantedFault.NONE), List.<Enum<?>[]>of(LivePath.values()));
+            seed -> new GeneratedSubscribers(seed, PlantedFault.NONE), List.of(LivePath.values(), BudgetPath.values()));
 
     @Test
     void a_few_generated_subscribers_get_all_guarantees() {

@@ -23,6 +23,7 @@ public final class GeneratedApplication implements GeneratedScenario {
     private final WorkflowModel workflows;
     private final ConsumerModel consumers;
     private final MessageOperator operator;
+    private final GeneratedBudget budget;
     private final long keptEvents;
     private final Workload.Releases releases;
 
@@ -36,8 +37,9 @@ public final class GeneratedApplication implements GeneratedScenario {
         workflows = new WorkflowModel(model, new ActionGenerator(source.split(), random));
         consumers = new ConsumerModel(model, new ActionGenerator(source.split(), random));
         operator = new MessageOperator(model, new ActionGenerator(source.split(), random));
+        budget = new GeneratedBudget(seed, Journaled.class);
         keptEvents = random.has(Feature.FEW_KEPT_EVENTS) ? random.between(0, 4) : Long.MAX_VALUE;
-        releases = new Workload.Releases(release(false), release(true), keptEvents);
+        releases = new Workload.Releases(release(false), release(true), keptEvents, budget);
     }
 
     @Override
@@ -49,6 +51,7 @@ public final class GeneratedApplication implements GeneratedScenario {
     public List<Enum<?>> coverage() {
         List<Enum<?>> occurred = new ArrayList<>(features);
         occurred.addAll(model.reachedPaths());
+        occurred.addAll(budget.reachedPaths());
         return occurred;
     }
 
@@ -56,6 +59,7 @@ public final class GeneratedApplication implements GeneratedScenario {
     public void run(ApplicationKit app, SimulatedCluster cluster) {
         model.attach(cluster);
         cluster.trace().addNote("test", () -> "enables " + features);
+        budget.watch(app, cluster);
         StoreWatcher store = new StoreWatcher(model, workflows);
         app.invariant("model", () -> {
             model.causes().pollInjectedFaults();
@@ -96,7 +100,7 @@ public final class GeneratedApplication implements GeneratedScenario {
             // The limits of the outbox and the inbox are derived from the number of replies.
             node.settings(Map.of("muster.once.remember", "1m", "muster.once.most", random.pick(List.of(1, 2, 5, 100))));
         }
-        return node;
+        return budget.applyTo(node);
     }
 
     private EntitySettings settings(boolean mayRemember) {

@@ -67,6 +67,8 @@ final class Input {
 
     /** Whether the caller received a failure which promises that the request has no effect. */
     boolean isRefused;
+    /** Whether the caller was refused because a tiny memory budget had no room. */
+    boolean isShed;
 
     Instant due = Instant.MIN;
     String reminderName = "";

@@ -516,7 +516,7 @@ final class Model {
             boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
             boolean wasErased = (cause == null ? 0 : cause.generation) < entity(input.target).generation;
             boolean mustArrive = switch (input.channel) {
-                case ASK, TELL -> wasSent && !mayHaveExpired(input);
+                case ASK, TELL -> wasSent && !input.isShed && !mayHaveExpired(input);
                 case PIPE -> wasSent && !wasErased;
                 case TIMER -> wasSent && !wasErased && !mayEvict;
                 default -> false;

@@ -53,8 +53,9 @@ final class Workload {
      * The two releases of an application.
      *
      * @param keptEvents the number of events that both of them retain
+     * @param budget the memory budget of both
      */
-    record Releases(Node.Builder first, Node.Builder next, long keptEvents) {}
+    record Releases(Node.Builder first, Node.Builder next, long keptEvents, GeneratedBudget budget) {}
 
     private record KeyedRequest(Input input, Instant firstTried) {}
 
@@ -94,7 +95,10 @@ final class Workload {
             model.requireNothingLost(random.has(Feature.SMALL_CAPACITY));
         }
         model.entities().forEach(entity -> store.requireKeptEvents(entity, releases.keptEvents()));
+        releases.budget().requireReleased(model.cluster());
         requireRecovery();
+        finishAllWork();
+        releases.budget().requireReleased(model.cluster());
     }
 
     private void sendRandomRequests() {
@@ -194,7 +198,7 @@ final class Workload {
                 app.entity(Stateful.class, input.target.id()).tell(Stateful.run(input));
             }
         } catch (Overloaded overloaded) {
-            model.onRefusal(input, overloaded);
+            onRefusal(input, overloaded);
         }
     }
 
@@ -253,7 +257,7 @@ final class Workload {
                 model.count(input.erases() ? RarePath.ASK_BLOCKED_BY_ERASURE : RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
             }
             if (input.channel == Channel.ASK) {
-                model.onRefusal(input, failure);
+                onRefusal(input, failure);
             }
         } else if (failure instanceof RequestForgotten) {
             model.count(RarePath.REQUEST_FORGOTTEN);
@@ -269,6 +273,11 @@ final class Workload {
         } else {
             model.require(failure instanceof EntityFailed, "An ask must fail in a documented way", input, failure);
         }
+    }
+
+    private void onRefusal(Input input, Throwable failure) {
+        input.isShed = releases.budget().explains(failure);
+        model.onRefusal(input, failure);
     }
 
     private void operateWorkflow(String id) {

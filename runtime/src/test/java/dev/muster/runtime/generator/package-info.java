@@ -11,6 +11,9 @@
  * exactly which attempts have committed. The model never predicts an order. It checks that whatever happens is allowed,
  * and at the end that everything that had to happen did.
  *
+ * <p>Some seeds of every generator run with a tiny memory budget. Callers may then be refused, but everything that was
+ * accepted must still finish. With any budget, a node that has no work left must have released all of it.
+ *
  * <p>The workflows here are plain sequences. The subpackage {@code graphs} generates the other forms.
  *
  * <p>To add a feature, add a constant to {@code Feature}, generate it in {@code ActionGenerator} or {@code Workload},

@@ -2,6 +2,7 @@ package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.generator.GeneratedBudget;
 import dev.muster.runtime.generator.GeneratedScenario;
 import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.runtime.generator.graphs.Graph.Release;
@@ -18,6 +19,7 @@ import java.util.stream.IntStream;
 /** The workflow graphs and the workload of one seed. */
 public final class GeneratedGraphs implements GeneratedScenario {
     private final List<Graph> graphs;
+    private final GeneratedBudget budget;
     private final Ledger ledger;
     private final FakeService service;
     private final GraphWorkload.Releases releases;
@@ -36,6 +38,7 @@ public final class GeneratedGraphs implements GeneratedScenario {
                 .mapToObj(level -> new GraphGenerator(dice, level, isLarge && level == 0)
                         .generate(severity != Ledger.Severity.FAULTLESS))
                 .toList();
+        budget = new GeneratedBudget(seed, Receiver.class);
         ledger = new Ledger(seed, graphs, severity);
         service = new FakeService(ledger);
         EntitySettings settings = dice.chance(0.25)
@@ -51,24 +54,29 @@ public final class GeneratedGraphs implements GeneratedScenario {
 
     @Override
     public List<Enum<?>> coverage() {
-        return new ArrayList<>(ledger.reachedPaths());
+        List<Enum<?>> occurred = new ArrayList<>(ledger.reachedPaths());
+        occurred.addAll(budget.reachedPaths());
+        return occurred;
     }
 
     @Override
     public void run(ApplicationKit app, SimulatedCluster cluster) {
         service.attach(cluster.scheduler());
         cluster.trace().addNote("test", () -> "declares " + graphs);
+        budget.watch(app, cluster);
         LogWatcher log =
                 LogWatcher.install(text -> ledger.require(false, "Muster must not log an internal error", text));
         try {
             new GraphWorkload(app, cluster, ledger, releases).run();
+            app.settle();
+            budget.requireReleased(cluster);
         } finally {
             log.uninstall();
         }
     }
 
     private Node.Builder build(Release release, EntitySettings settings) {
-        return Node.named("graphs")
+        return budget.applyTo(Node.named("graphs"))
                 .entity(Receiver.class, () -> new Receiver(ledger))
                 .entity(Child.class, () -> new Child(ledger, service, release), settings)
                 .entity(Grandchild.class, () -> new Grandchild(ledger, service, release), settings)

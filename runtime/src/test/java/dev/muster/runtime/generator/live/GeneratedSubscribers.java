@@ -2,6 +2,7 @@ package dev.muster.runtime.generator.live;
 
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.generator.GeneratedBudget;
 import dev.muster.runtime.generator.GeneratedScenario;
 import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.sharding.EntitySettings;
@@ -17,12 +18,14 @@ import java.util.SplittableRandom;
 public final class GeneratedSubscribers implements GeneratedScenario {
     private final Set<LivePath> reached = EnumSet.noneOf(LivePath.class);
     private final SplittableRandom random;
+    private final GeneratedBudget budget;
     private final boolean deletesEvents;
     private final Node.Builder firstRelease;
     private final LiveWorkload.Setup setup;
 
     public GeneratedSubscribers(long seed, PlantedFault fault) {
         random = new SplittableRandom(~seed);
+        budget = new GeneratedBudget(seed, Cell.class);
         deletesEvents = random.nextBoolean();
         firstRelease = release(false);
         setup = new LiveWorkload.Setup(release(true), deletesEvents, fault, reached);
@@ -30,7 +33,7 @@ public final class GeneratedSubscribers implements GeneratedScenario {
 
     private Node.Builder release(boolean isLater) {
         EntitySettings journaled = drawSettings().withSnapshotEvery(random.nextInt(1, 6));
-        return Node.named("generated")
+        return budget.applyTo(Node.named("generated"))
                 .entity(
                         Ledger.class,
                         Ledger::new,
@@ -59,9 +62,13 @@ public final class GeneratedSubscribers implements GeneratedScenario {
     @Override
     public void run(ApplicationKit app, SimulatedCluster cluster) {
         List<String> errors = new ArrayList<>();
+        budget.watch(app, cluster);
         LogWatcher log = LogWatcher.install(errors::add);
         try {
-            new LiveWorkload(app, cluster, setup).run();
+            LiveWorkload workload = new LiveWorkload(app, cluster, setup);
+            workload.run();
+            workload.cancelSubscribers();
+            budget.requireReleased(cluster);
         } finally {
             log.uninstall();
         }
@@ -72,6 +79,8 @@ public final class GeneratedSubscribers implements GeneratedScenario {
 
     @Override
     public List<Enum<?>> coverage() {
-        return List.copyOf(reached);
+        List<Enum<?>> occurred = new ArrayList<>(reached);
+        occurred.addAll(budget.reachedPaths());
+        return occurred;
     }
 }

@@ -70,6 +70,13 @@ final class LiveWorkload {
         settleAndCheck();
     }
 
+    /** Cancels all subscriptions, and waits until their last polls have ended and the entities have left memory. */
+    void cancelSubscribers() {
+        probes.forEach(Probe::cancel);
+        app.advance(Duration.ofMinutes(10));
+        app.settle();
+    }
+
     private void settleAndCheck() {
         app.settle();
         probes.stream()

@@ -5,6 +5,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.coordination.Cell;
 import dev.muster.runtime.coordination.Lock;
 import dev.muster.runtime.coordination.NotAcquired;
+import dev.muster.runtime.generator.GeneratedBudget;
 import dev.muster.runtime.generator.GeneratedScenario;
 import dev.muster.runtime.generator.LogWatcher;
 import dev.muster.sharding.EntityException;
@@ -43,6 +44,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
     private final ListHistory events = new ListHistory("EventList", findings);
     private final ListHistory states = new ListHistory("StateList", findings);
     private final ListHistory cells = new ListHistory("the cell", findings);
+    private final GeneratedBudget budget;
     private final LockHolders holders;
     private final double writeRate;
     private final double slowHandlerRate;
@@ -59,6 +61,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
     /** Generates the workload of a seed. */
     public GeneratedOwnership(long seed) {
         random = new SplittableRandom(~seed);
+        budget = new GeneratedBudget(seed, EventList.class);
         holders = new LockHolders(pick(List.of(1, 1, 1, 2)), findings);
         writeRate = pick(List.of(0.2, 0.4));
         slowHandlerRate = pick(List.of(0.0, 0.05));
@@ -68,7 +71,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
 
     @Override
     public Node.Builder node() {
-        return Node.named("generated")
+        return budget.applyTo(Node.named("generated"))
                 .coordination()
                 .entity(EventList.class, () -> new EventList(this::duringHandler))
                 .entity(StateList.class, () -> new StateList(this::duringHandler));
@@ -76,7 +79,9 @@ public final class GeneratedOwnership implements GeneratedScenario {
 
     @Override
     public List<Enum<?>> coverage() {
-        return List.copyOf(findings.paths);
+        List<Enum<?>> occurred = new ArrayList<>(findings.paths);
+        occurred.addAll(budget.reachedPaths());
+        return occurred;
     }
 
     @Override
@@ -96,6 +101,7 @@ public final class GeneratedOwnership implements GeneratedScenario {
 
     private void runWorkload() {
         app.nextRelease(node());
+        budget.watch(app, cluster);
         app.invariant("one owner", () -> {
             holders.check();
             findings.throwIfViolated();
@@ -108,6 +114,8 @@ public final class GeneratedOwnership implements GeneratedScenario {
         app.advance(Duration.ofMillis(DURATION_MILLIS));
         app.settle();
         requireFinalValues();
+        app.settle();
+        budget.requireReleased(cluster);
         app.restart();
         requireFinalValues();
     }
