@@ -1,0 +1,2 @@
+/** Floods nodes with small heaps through each of their entry points. */
+package dev.muster.suites.flood;
