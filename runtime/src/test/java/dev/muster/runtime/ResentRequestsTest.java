@@ -371,6 +371,19 @@ class ResentRequestsTest {
     }
 
     @Test
+    void a_copy_that_queues_behind_a_slow_handler_still_gets_the_reply_of_its_erasure() {
+        blockHandlers();
+        CompletionStage<Integer> reply = till.once("k").ask(new Till.Block(Ending.ERASE), Duration.ofMinutes(5));
+        till.tell(new Till.Block(Ending.READ));
+        till.tell(new Till.Block(Ending.READ));
+
+        app.await(reply);
+        app.settle();
+
+        assertThat(doubles.runs).isEqualTo(3);
+    }
+
+    @Test
     void a_caller_can_try_again_after_a_failure() {
         for (int call = 0; call < 2; call++) {
             assertThatThrownBy(() -> till.once("k").await(new Till.Block(Ending.THROW)))

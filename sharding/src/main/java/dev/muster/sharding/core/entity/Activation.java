@@ -107,11 +107,17 @@ public final class Activation extends EntityMailbox {
         return tryHandBack != null && tryHandBack.test(delivery);
     }
 
-    /** If the shard is handing its requests back, does that with the queued ones and returns their recipient. */
+    /**
+     * If the shard is handing its requests back, does that with the queued ones and returns their recipient. They stay
+     * during a write, because some may be copies that only its outcome can answer.
+     */
     private @Nullable Predicate<RequestDelivery> handBackQueued() {
         Predicate<RequestDelivery> tryHandBack = shard().handBack();
+        if (tryHandBack == null || isWriting()) {
+            return null;
+        }
         InputQueue queue = queueIfPresent();
-        if (tryHandBack != null && queue != null) {
+        if (queue != null) {
             queue.handBack(tryHandBack);
         }
         return tryHandBack;

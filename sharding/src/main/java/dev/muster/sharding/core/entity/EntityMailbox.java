@@ -93,6 +93,9 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
     final boolean deliver(RequestDelivery delivery) {
         markUsed();
         uses++;
+        if (delivery.key() != null) {
+            shard.recentOutcomes().onArrival(delivery);
+        }
         return tell(delivery);
     }
 

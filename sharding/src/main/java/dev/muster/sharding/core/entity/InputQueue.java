@@ -22,7 +22,7 @@ final class InputQueue {
 
     private long chargedBacklogBytes;
 
-    /** Whether the requests have been offered for a hand-back. Any that remain or arrive later have been declined. */
+    /** Whether all requests have been offered for a hand-back, so that those that remain have been declined. */
     private boolean isHandedBack;
 
     InputQueue(MailboxRunner mailbox, LocalEntities entities) {
@@ -69,7 +69,7 @@ final class InputQueue {
         }
     }
 
-    /** Removes the requests that {@code tryHandBack} takes, oldest first. Does nothing the second time. */
+    /** Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered. */
     void handBack(Predicate<RequestDelivery> tryHandBack) {
         if (!isHandedBack) {
             isHandedBack = true;
@@ -95,6 +95,7 @@ final class InputQueue {
     }
 
     void stashOrRefuse(Object message) {
+        isHandedBack &= !(message instanceof RequestDelivery);
         if (!stash.offer(message)) {
             entities.rejector().rejectOverloaded((RequestDelivery) message, stash.requestCount());
         }

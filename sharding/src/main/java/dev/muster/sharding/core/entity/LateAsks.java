@@ -2,8 +2,10 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a backlog from feeding itself. Once a queue is longer than its callers' timeout, every ask expires before its
@@ -22,6 +24,7 @@ final class LateAsks {
     static final long MEMORY_NANOS = Duration.ofSeconds(30).toNanos();
 
     private final LongSupplier clock;
+    private final PoolWait poolWait;
 
     /** Stands in for the time of an entity that has not been measured yet. A lost update does no harm. */
     private final ServiceTime ofAllEntities = new ServiceTime();
@@ -46,7 +49,8 @@ final class LateAsks {
         }
     }
 
-    LateAsks(LongSupplier clock) {
+    LateAsks(Executor pool, LongSupplier clock) {
+        this.poolWait = new PoolWait(pool, clock);
         this.clock = clock;
     }
 
@@ -62,15 +66,21 @@ final class LateAsks {
         return isOver;
     }
 
-    /** Returns whether an arriving ask would expire behind the requests that are already waiting. */
-    boolean shouldRefuse(ExpiringAsk ask, int waitingRequests, ServiceTime time) {
-        long remainingMillis = ask.remainingMillis();
-        boolean isLate = remainingMillis >= 0
-                && waitingRequests * time.averageNanos > TimeUnit.MILLISECONDS.toNanos(remainingMillis);
-        if (isLate) {
+    /**
+     * Notes the arrival of a request while the type is overloaded. Returns false if it is an ask that would expire behind
+     * those that are already waiting. The pool does not serve entities strictly in turn, so its wait counts twice.
+     *
+     * @param ask null for a request that does not expire
+     */
+    boolean tryAdmit(@Nullable ExpiringAsk ask, int waitingRequests, @Nullable ServiceTime time) {
+        long waitNanos = 2 * poolWait.estimateNanos() + (time == null ? 0 : waitingRequests * time.averageNanos);
+        long remainingMillis = ask == null ? -1 : ask.remainingMillis();
+        if (remainingMillis >= 0 && waitNanos > TimeUnit.MILLISECONDS.toNanos(remainingMillis)) {
             lastLateNanos = clock.getAsLong();
+            return false;
         }
-        return isLate;
+        poolWait.onAdmitted();
+        return true;
     }
 
     /** Notes the turn of an ask while the type is not overloaded. */
@@ -102,6 +112,7 @@ final class LateAsks {
         boolean isLate = timeoutNanos >= 0 && TimeUnit.MILLISECONDS.toNanos(ask.remainingMillis()) <= neededNanos;
         if (isLate) {
             lastLateNanos = clock.getAsLong();
+            poolWait.onDropped();
         }
         return isLate;
     }
@@ -109,6 +120,7 @@ final class LateAsks {
     void onRequestStarted(ServiceTime time) {
         time.startNanos = clock.getAsLong();
         time.isRunning = true;
+        poolWait.onStarted();
     }
 
     /** Ends the measurement of an entity's current request, if there is one. */

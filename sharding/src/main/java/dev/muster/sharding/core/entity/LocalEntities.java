@@ -82,13 +82,13 @@ public final class LocalEntities {
         this.typeContext = typeContext;
         this.storage = typeContext.createStorage();
         this.budget = budget;
-        this.lateAsks = new LateAsks(platform::nanoTime);
+        this.lateAsks = new LateAsks(executor, platform::nanoTime);
         this.hasLease = hasLease;
         this.counters = ShardingStats.of(system);
         this.maxQueuedRequests =
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
-        this.rejector = new RequestRejector(counters, budget, restartTracker, platform);
+        this.rejector = new RequestRejector(counters, restartTracker, platform);
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 

@@ -70,7 +70,7 @@ abstract class MeteredMailbox extends MailboxRunner {
         }
         int bytes = delivery.estimatedBytes();
         if (waitingRequests == 0 && bytes <= SMALL_REQUEST_BYTES) {
-            return Admission.ACCEPTED;
+            return admitInTime(delivery, 0);
         }
         if (waitingRequests >= entities.maxQueuedRequests()) {
             return Admission.ENTITY_FULL;
@@ -84,14 +84,14 @@ abstract class MeteredMailbox extends MailboxRunner {
                     ? Admission.ENTITY_FULL
                     : Admission.QUEUES_FULL;
         }
-        LateAsks.ServiceTime time = serviceTime;
-        ExpiringAsk ask = time == null ? null : delivery.expiringAsk();
-        return time != null
-                        && ask != null
-                        && entities.lateAsks().isOverloaded()
-                        && entities.lateAsks().shouldRefuse(ask, waitingRequests, time)
-                ? Admission.TOO_LATE
-                : Admission.ACCEPTED;
+        return admitInTime(delivery, waitingRequests);
+    }
+
+    private Admission admitInTime(RequestDelivery delivery, int waitingRequests) {
+        LateAsks lateAsks = entities.lateAsks();
+        return !lateAsks.isOverloaded() || lateAsks.tryAdmit(delivery.expiringAsk(), waitingRequests, serviceTime)
+                ? Admission.ACCEPTED
+                : Admission.TOO_LATE;
     }
 
     /** Thread safe; the result may be stale. */

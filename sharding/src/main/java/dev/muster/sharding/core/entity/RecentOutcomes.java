@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,10 +47,13 @@ final class RecentOutcomes {
         private final @Nullable DeliveryKey key;
         private final Class<?> requestType;
         private final EncodedReply reply;
-        private boolean hasReachedSender;
+        private volatile boolean hasReachedSender;
         private boolean isQueuePassed;
         private boolean isFinal;
         private volatile boolean isResent;
+
+        /** The latest copy that has arrived after the outcome, until its turn comes. */
+        private final AtomicReference<@Nullable RequestDelivery> queuedCopy = new AtomicReference<>();
 
         private Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {
             this.id = id;
@@ -84,15 +88,39 @@ final class RecentOutcomes {
         return entry;
     }
 
+    /** Returns whether there is an outcome for the request's key. Any thread may call this. */
+    boolean hasOutcomeFor(RequestDelivery delivery) {
+        return find(delivery) != null;
+    }
+
+    /** Keeps the outcome of an arriving copy, however long that has to queue. Any thread may call this. */
+    void onArrival(RequestDelivery delivery) {
+        Entry entry = find(delivery);
+        if (entry != null) {
+            entry.queuedCopy.set(delivery);
+        }
+    }
+
+    private @Nullable Entry find(RequestDelivery delivery) {
+        KeyedRequestId id = delivery.key() == null || entries.isEmpty() ? null : KeyedRequestId.of(delivery);
+        return id == null ? null : entries.get(id);
+    }
+
     /** Answers a request if it is a copy of one that has an outcome here. */
     boolean tryAnswer(RequestDelivery delivery) {
-        KeyedRequestId id = delivery.key() == null || entries.isEmpty() ? null : KeyedRequestId.of(delivery);
-        Entry entry = id == null ? null : entries.get(id);
-        if (entry == null || isKeyReused(entry, delivery) || isLaterCall(entry, delivery)) {
+        Entry entry = find(delivery);
+        if (entry == null) {
+            return false;
+        }
+        boolean isCopy = !isKeyReused(entry, delivery) && !isLaterCall(entry, delivery);
+        if (isCopy) {
+            entry.isResent = true; // Before the next line, so that the removal timer sees at least one of the two.
+        }
+        entry.queuedCopy.compareAndSet(delivery, null);
+        if (!isCopy) {
             return false;
         }
         entry.hasReachedSender |= isAwaited(delivery);
-        entry.isResent = true;
         if (!entry.expectsCopies() && entry.isQueuePassed) {
             entries.remove(entry.id, entry);
         }
@@ -113,7 +141,8 @@ final class RecentOutcomes {
         entry.isResent = false;
         entities.scheduleOnce(
                 entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL, () -> {
-                    if (entry.isFinal && entry.isResent) {
+                    if (entry.queuedCopy.get() != null
+                            || (entry.isResent && (entry.isFinal || !entry.hasReachedSender))) {
                         scheduleRemoval(entry);
                     } else {
                         entries.remove(entry.id, entry);

@@ -5,8 +5,6 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -29,16 +27,14 @@ final class RequestRejector {
             "is not served here: this node has no lease, because too few members can reach it; ";
 
     private final ShardingStats counters;
-    private final MemoryBudget budget;
     private final RestartTracker restartTracker;
     private final Platform platform;
     private final AtomicLong nextDropLogNanos;
 
-    RequestRejector(ShardingStats counters, MemoryBudget budget, RestartTracker restartTracker, Platform platform) {
+    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
         this.platform = platform;
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
-        this.budget = budget;
         this.restartTracker = restartTracker;
     }
 
@@ -125,11 +121,6 @@ final class RequestRejector {
      */
     String refuse(RequestDelivery delivery, Admission admission, int waitingRequests) {
         counters.overloads.increment();
-        if (admission == Admission.TOO_LATE) {
-            counters.refusedLateAsks.increment();
-        } else {
-            budget.recordRefusal(admission == Admission.ACTIVATIONS_FULL ? MemoryUse.ACTIVATIONS : MemoryUse.QUEUED);
-        }
         String message = delivery.label() + " " + describe(admission, waitingRequests);
         if (delivery.isFromCaller()) {
             delivery.replyTo().fail(ReplyStatus.OVERLOADED, message);
@@ -144,7 +135,7 @@ final class RequestRejector {
             case ENTITY_FULL -> "has " + waitingRequests + " requests waiting";
             case QUEUES_FULL -> "is on a node whose memory budget has no room for this request";
             case ACTIVATIONS_FULL -> "is on a node that is activating too many entities";
-            case TOO_LATE -> "has " + waitingRequests + " requests waiting, more than it can handle within the timeout";
+            case TOO_LATE -> "is overloaded, and would not get to this request within its timeout";
             case ACCEPTED -> throw new AssertionError("an accepted request was refused");
         };
     }

@@ -103,9 +103,14 @@ public final class ShardHost {
      * @param activation the result of {@link #findOpenActivation}
      */
     public Admission admit(RequestDelivery delivery, @Nullable Activation activation) {
-        if (activation != null) {
-            return activation.admit(delivery);
-        }
+        Admission admission = activation == null ? admitActivation(delivery) : activation.admit(delivery);
+        // An outcome is kept only briefly. If its copy were refused until then, the handler would run again.
+        return admission != Admission.ACCEPTED && shard.recentOutcomes().hasOutcomeFor(delivery)
+                ? Admission.ACCEPTED
+                : admission;
+    }
+
+    private Admission admitActivation(RequestDelivery delivery) {
         MemoryBudget budget = entities.budget();
         if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES
                 && !budget.hasRoom(MemoryUse.ACTIVATIONS, MeteredMailbox.ACTIVATION_BYTES, 0)) {
@@ -123,7 +128,14 @@ public final class ShardHost {
      */
     public String refuse(RequestDelivery delivery, Admission admission) {
         Activation activation = activations.get(delivery.entityId());
-        return entities.rejector().refuse(delivery, admission, activation == null ? 0 : activation.waitingRequests());
+        int waitingRequests = activation == null ? 0 : activation.waitingRequests();
+        if (admission == Admission.TOO_LATE) {
+            entities.counters().refusedLateAsks.increment();
+        } else if (waitingRequests < entities.maxQueuedRequests()) {
+            entities.budget()
+                    .recordRefusal(admission == Admission.ACTIVATIONS_FULL ? MemoryUse.ACTIVATIONS : MemoryUse.QUEUED);
+        }
+        return entities.rejector().refuse(delivery, admission, waitingRequests);
     }
 
     /**

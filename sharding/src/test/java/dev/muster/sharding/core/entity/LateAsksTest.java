@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class LateAsksTest {
     private long nowNanos;
-    private final LateAsks lateAsks = new LateAsks(() -> nowNanos);
+    private final Queue<Runnable> pool = new ArrayDeque<>();
+    private final LateAsks lateAsks = new LateAsks(pool::add, () -> nowNanos);
     private final LateAsks.ServiceTime time = new LateAsks.ServiceTime();
 
     /** Inherits the methods that discard replies. */
@@ -50,8 +53,8 @@ class LateAsksTest {
     void an_ask_is_refused_if_the_queue_takes_longer_than_its_timeout() {
         handleFor(10);
 
-        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 90, time)).isFalse();
-        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 110, time)).isTrue();
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 90, time)).isTrue();
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 110, time)).isFalse();
     }
 
     @Test
@@ -66,7 +69,7 @@ class LateAsksTest {
     void an_ask_that_has_not_waited_runs_whatever_the_average() {
         handleFor(60_000);
 
-        assertThat(lateAsks.shouldRefuse(new Ask(1000, 1000), 0, time)).isFalse();
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 0, time)).isTrue();
         assertThat(lateAsks.shouldDrop(new Ask(1000, 990), time)).isFalse();
     }
 
@@ -74,8 +77,25 @@ class LateAsksTest {
     void an_ask_with_an_unknown_timeout_is_never_late() {
         handleFor(100);
 
-        assertThat(lateAsks.shouldRefuse(new Ask(-1, -1), 1000, time)).isFalse();
+        assertThat(lateAsks.tryAdmit(new Ask(-1, -1), 1000, time)).isTrue();
         assertThat(lateAsks.shouldDrop(new Ask(-1, -1), time)).isFalse();
+    }
+
+    @Test
+    void an_ask_to_an_idle_entity_is_refused_only_while_the_pool_is_behind() {
+        for (int count = 0; count < 500; count++) {
+            lateAsks.tryAdmit(null, 0, null);
+        }
+        for (int count = 0; count < 100; count++) {
+            handleFor(10);
+        }
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 0, null)).isFalse();
+
+        pool.remove().run();
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 0, null)).isFalse();
+        pool.remove().run();
+
+        assertThat(lateAsks.tryAdmit(new Ask(1000, 1000), 0, null)).isTrue();
     }
 
     private void handleFor(long millis) {
