@@ -35,6 +35,8 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
     private final Map<EntityKey, Long> throttledBytesByEntity = new ConcurrentHashMap<>();
     private final AtomicInteger throttledCount = new AtomicInteger();
     private final AtomicLong throttledBytes = new AtomicLong();
+    private final SpareSlots spareSlots = new SpareSlots();
+    private volatile long removedRequests;
 
     /** The items of one kind. */
     private final class Account {
@@ -95,7 +97,9 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
         account.removedBytes += bytesOf(item);
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the send task writes it.
     void commitRemovals() {
+        removedRequests += requests.removedCount;
         requests.commitRemovals();
         replies.commitRemovals();
         handOffs.commitRemovals();
@@ -120,6 +124,12 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
 
     /** Returns whether a new request fits, given the pauses that the receiver has announced. */
     boolean hasRoomForRequest(RequestDelivery delivery, Pauses pauses) {
+        return fitsStream(delivery, pauses)
+                || (!throttledBytesByEntity.containsKey(EntityKey.of(delivery))
+                        && spareSlots.tryTake(delivery, removedRequests, requests.count.get() - throttledCount.get()));
+    }
+
+    private boolean fitsStream(RequestDelivery delivery, Pauses pauses) {
         int throttled = throttledCount.get();
         if (requests.count.get() - throttled >= OutboundStream.MAX_QUEUED) {
             return false;
