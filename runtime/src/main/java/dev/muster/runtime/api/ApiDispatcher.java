@@ -2,6 +2,7 @@ package dev.muster.runtime.api;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.memory.ExpectedResponses;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.Entity;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -232,12 +234,32 @@ public final class ApiDispatcher implements AutoCloseable {
                     Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
         } else if (idempotency != null) {
             OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
-            return parent -> idempotency
-                    .send(receiver, request, sent, timeout, parent)
-                    .thenApplyAsync(operation::toResponse, encoder);
+            return parent -> call(operation, encoder, () -> idempotency.send(receiver, request, sent, timeout, parent));
         }
-        return parent ->
-                OutsideCalls.ask(receiver, request, timeout, parent).thenApplyAsync(operation::toResponse, encoder);
+        return parent -> call(operation, encoder, () -> OutsideCalls.ask(receiver, request, timeout, parent));
+    }
+
+    /** Sends an ask if there is room for its response, and converts the reply. */
+    private CompletionStage<ApiResponse> call(
+            Operation operation, Executor encoder, Supplier<CompletionStage<Object>> ask) {
+        ExpectedResponses.Reservation reservation = memory.expected().tryReserve(operation.json());
+        if (reservation == null) {
+            return CompletableFuture.completedFuture(refuse(new ApiProblem(
+                    ProblemType.OVERLOADED, "This node has no memory for the response now. Try again later.")));
+        }
+        return CompletableFuture.completedFuture(ask)
+                .thenCompose(send -> {
+                    CompletionStage<Object> sent = send.get();
+                    return sent.thenCompose(reply -> {
+                        if (!reservation.tryKeepReply(OutsideCalls.replyBytesOf(sent))) {
+                            throw new ApiProblem(
+                                    ProblemType.TIMEOUT,
+                                    "This node has no memory for the reply. The request may have taken effect.");
+                        }
+                        return CompletableFuture.supplyAsync(() -> operation.toResponse(reply), encoder);
+                    });
+                })
+                .whenComplete((response, failure) -> reservation.release());
     }
 
     /** The ask would fail too, but with the same exception as for a broken reply, whose outcome is unknown. */

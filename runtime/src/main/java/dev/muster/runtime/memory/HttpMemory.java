@@ -9,7 +9,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /** The accounts that all HTTP servers of one node share. Thread safe. */
-public record HttpMemory(RequestBodies bodies, UnsentResponses unsent) implements Extension {
+public record HttpMemory(RequestBodies bodies, ExpectedResponses expected, UnsentResponses unsent)
+        implements Extension {
     /**
      * This much of each request and response is not charged. The limits on connections and requests bound the sum, so
      * large transfers cannot lock out ordinary calls, and those take no lock.
@@ -33,6 +34,9 @@ public record HttpMemory(RequestBodies bodies, UnsentResponses unsent) implement
     }
 
     public static HttpMemory chargingTo(MemoryBudget budget) {
-        return new HttpMemory(new RequestBodies(budget), new UnsentResponses(budget, System::nanoTime));
+        return new HttpMemory(
+                new RequestBodies(budget),
+                new ExpectedResponses(budget),
+                new UnsentResponses(budget, System::nanoTime));
     }
 }

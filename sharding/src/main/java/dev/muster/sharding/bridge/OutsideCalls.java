@@ -6,6 +6,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.Tracer;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.ObservedReply;
 import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import java.time.Duration;
@@ -71,6 +72,11 @@ public final class OutsideCalls {
                 timeout,
                 new IdempotencyKey(key.text(), key.firstTried().toEpochMilli(), fingerprint),
                 parent);
+    }
+
+    /** Returns the encoded size of the reply with which a stage from this class has completed, or 0 for a small one. */
+    public static int replyBytesOf(CompletionStage<?> ask) {
+        return ask instanceof ObservedReply<?> reply ? reply.replyBytes() : 0;
     }
 
     /** An idempotency key and the time of the first attempt with it. */

@@ -48,6 +48,12 @@ public final class AskRegistry implements Extension {
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
     private static final Duration FULL_SCAN_PERIOD = Duration.ofSeconds(1);
 
+    /** A completed ask keeps its reply in memory, so this much of large replies brings the next full scan forward. */
+    private static final long MAX_RETAINED_REPLY_BYTES = 1 << 20;
+
+    private static final int MIN_COUNTED_REPLY_BYTES = 4 << 10;
+
+    private final AtomicLong retainedReplyBytes = new AtomicLong();
     private final RecentAsks recent = new RecentAsks();
 
     /** The asks that were still pending at a sweep. This field and the next three are guarded by this object's lock. */
@@ -226,6 +232,12 @@ public final class AskRegistry implements Extension {
         }
     }
 
+    void onEncodedReply(int bytes) {
+        if (bytes >= MIN_COUNTED_REPLY_BYTES) {
+            retainedReplyBytes.addAndGet(bytes);
+        }
+    }
+
     void onDeadlineReached(PendingAsk<?> ask) {
         expire(ask, counters.expiredAsks);
     }
@@ -271,6 +283,7 @@ public final class AskRegistry implements Extension {
         }
         if (isFullScanDue(nowNanos)) {
             earliestDeadlineNanos = Long.MAX_VALUE;
+            retainedReplyBytes.set(0);
             longRunning.removeIf(ask -> releaseIfDoneOrExpired(ask, nowNanos));
             lastScanNanos = nowNanos;
             sizeAfterLastScan = longRunning.size();
@@ -284,6 +297,7 @@ public final class AskRegistry implements Extension {
      */
     private boolean isFullScanDue(long nowNanos) {
         return earliestDeadlineNanos <= nowNanos
+                || retainedReplyBytes.get() > MAX_RETAINED_REPLY_BYTES
                 || nowNanos - lastScanNanos >= FULL_SCAN_PERIOD.toNanos()
                 || longRunning.size() > Math.min(2 * sizeAfterLastScan, MAX_PENDING_ASKS);
     }

@@ -10,14 +10,27 @@ import org.jspecify.annotations.Nullable;
  * The future of an ask's reply. If the ask is instrumented, completing the future first ends its span and timer, and
  * then runs the caller's callbacks in the caller's trace context.
  */
-abstract class ObservedReply<R> extends CompletableFuture<R> {
+public abstract class ObservedReply<R> extends CompletableFuture<R> {
     private final @Nullable ObservedActivity activity;
+
+    /** Written before the future completes. */
+    private int replyBytes;
 
     ObservedReply(@Nullable ObservedActivity activity) {
         this.activity = activity;
     }
 
+    /** Returns the encoded size of the reply, or 0 if there is none yet or it was too small to be encoded. */
+    public final int replyBytes() {
+        return replyBytes;
+    }
+
+    final void setReplyBytes(int bytes) {
+        replyBytes = bytes;
+    }
+
     final void recordReplySize(int bytes) {
+        replyBytes = bytes;
         if (activity != null) {
             activity.setSizeBytes(bytes);
         }

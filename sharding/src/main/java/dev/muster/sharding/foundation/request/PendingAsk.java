@@ -418,6 +418,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             return;
         }
         succeed(value);
+        asks.onEncodedReply(answer.value().size());
     }
 
     private boolean fail(Throwable failure) {

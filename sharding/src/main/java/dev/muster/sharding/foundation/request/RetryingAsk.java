@@ -77,6 +77,9 @@ public final class RetryingAsk<R> {
 
     @SuppressWarnings("NullAway") // The reply is null only if its type is Void.
     private void onAttemptCompleted(@Nullable R reply, @Nullable Throwable failure) {
+        if (result.currentAttempt instanceof ObservedReply<?> attempt) {
+            result.setReplyBytes(attempt.replyBytes());
+        }
         result.currentAttempt = null;
         if (failure == null) {
             result.complete(reply);
