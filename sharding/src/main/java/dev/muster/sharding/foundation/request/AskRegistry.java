@@ -83,6 +83,7 @@ public final class AskRegistry implements Extension {
     private final EntityExecutor threads;
     private final ProtocolRegistry protocols;
     private final MemoryBudget budget;
+    private final LargeReplies largeReplies;
     private final ShardingStats counters;
 
     /**
@@ -97,6 +98,7 @@ public final class AskRegistry implements Extension {
             ProtocolRegistry protocols,
             MemoryBudget budget) {
         this.budget = budget;
+        this.largeReplies = new LargeReplies(budget, task -> threads.executor().execute(task));
         this.platform = Platform.of(system);
         this.originNanos = platform.nanoTime();
         this.executor = executor;
@@ -230,6 +232,10 @@ public final class AskRegistry implements Extension {
                 });
             }
         }
+    }
+
+    LargeReplies largeReplies() {
+        return largeReplies;
     }
 
     void onEncodedReply(int bytes) {

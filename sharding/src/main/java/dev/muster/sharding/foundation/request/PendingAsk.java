@@ -6,6 +6,7 @@ import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
 import dev.muster.sharding.foundation.codec.WireNames;
@@ -405,9 +406,28 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             return;
         }
         recordReplySize(answer.value().size());
+        int bytes = answer.value().size();
+        if (bytes < LargeReplies.MIN_BYTES || isPoll()) {
+            decodeAndSucceed(answer.value(), false);
+        } else {
+            asks.largeReplies().decodeInTurn(bytes, () -> decodeAndSucceed(answer.value(), true));
+        }
+    }
+
+    private @Nullable Object decode(Cbor reply, boolean holdsTurn) {
+        try {
+            return isPoll() || isDone() ? reply : target.protocol().decodeReply(requestClass, reply);
+        } finally {
+            if (holdsTurn) { // The caller's callbacks may block, so they must not run in the turn.
+                asks.largeReplies().onDecoded(reply.size());
+            }
+        }
+    }
+
+    private void decodeAndSucceed(Cbor reply, boolean holdsTurn) {
         Object value;
         try {
-            value = isPoll() ? answer.value() : target.protocol().decodeReply(requestClass, answer.value());
+            value = decode(reply, holdsTurn);
         } catch (UnserializableMessage malformed) {
             EntityException undecodable = EntityException.of(
                     FailureReason.UNSERIALIZABLE,
@@ -418,7 +438,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             return;
         }
         succeed(value);
-        asks.onEncodedReply(answer.value().size());
+        asks.onEncodedReply(reply.size());
     }
 
     private boolean fail(Throwable failure) {
