@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -381,6 +382,19 @@ class ResentRequestsTest {
         app.settle();
 
         assertThat(doubles.runs).isEqualTo(3);
+    }
+
+    @Test
+    void expired_attempts_are_not_shed_while_their_callers_still_wait() {
+        blockHandlers();
+        till.tell(new Till.Block(Ending.READ));
+
+        List<CompletionStage<Integer>> replies = IntStream.range(0, 10)
+                .mapToObj(number -> till.once("k" + number).ask(new Till.End(Ending.WRITE), Duration.ofMinutes(5)))
+                .toList();
+        replies.forEach(app::await);
+
+        assertThat(app.trace()).doesNotContain("Overloaded");
     }
 
     @Test

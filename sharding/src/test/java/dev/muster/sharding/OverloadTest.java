@@ -42,9 +42,27 @@ class OverloadTest {
 
         record Count() implements Request<Sink, Integer> {}
 
+        record Park(String text) implements Request<Sink, Void> {}
+
+        record Release(String text) implements Request<Sink, Void> {}
+
+        record Broadcast(int receivers, int characters) implements Request<Sink, Void> {}
+
+        private final Waiting<Void> parked = new Waiting<>();
         private int count;
 
         Sink() {
+            on(Park.class, park -> replyLater(parked));
+            on(Release.class, release -> {
+                parked.replyAll(null);
+                return done();
+            });
+            on(Broadcast.class, broadcast -> {
+                for (int index = 0; index < broadcast.receivers(); index++) {
+                    entity(Sink.class, "receiver-" + index).tell(new Put("x".repeat(broadcast.characters())));
+                }
+                return done();
+            });
             on(Hold.class, hold -> {
                 GATES.get(id()).join();
                 return done();
@@ -123,6 +141,39 @@ class OverloadTest {
         sink("quiet").await(new Sink.Put("x".repeat(10_000)));
 
         assertThat(sink("quiet").await(new Sink.Count())).isOne();
+    }
+
+    @Test
+    void parked_asks_are_bounded_and_leave_room_for_the_request_that_releases_them() {
+        CompletableFuture<?> refusal = new CompletableFuture<>();
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> {
+            for (int count = 0; count < 50; count++) {
+                sink("parked").ask(new Sink.Park("x".repeat(1200))).exceptionally(failure -> {
+                    refusal.completeExceptionally(failure);
+                    return null;
+                });
+            }
+            return refusal.isDone();
+        });
+        assertThatThrownBy(refusal::join).hasMessageContaining("pending asks");
+
+        sink("parked").await(new Sink.Release("x".repeat(4000)));
+    }
+
+    @Test
+    void the_tells_of_a_handler_may_overdraw_the_budget() {
+        IntStream.range(0, 3).forEach(index -> hold("receiver-" + index));
+        budget.charge(MemoryUse.QUEUED, BUDGET_BYTES);
+        try {
+            sink("first").await(new Sink.Broadcast(3, 50_000));
+        } finally {
+            budget.release(MemoryUse.QUEUED, BUDGET_BYTES);
+        }
+        GATES.values().forEach(gate -> gate.complete(null));
+
+        Awaitility.await()
+                .until(() -> IntStream.range(0, 3)
+                        .allMatch(index -> sink("receiver-" + index).await(new Sink.Count()) == 1));
     }
 
     @Test

@@ -25,6 +25,14 @@ public interface EntityGateway extends AskTarget {
          */
         @Nullable
         Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation);
+
+        /**
+         * Like {@link #send}, for a handler that has returned. Its tell may overdraw the node's memory budget, because
+         * it is already in memory and nobody could retry it.
+         */
+        default @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+            return send(delivery, cachedActivation);
+        }
     }
 
     /** The gateways of one node. */

@@ -32,7 +32,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorRef;
@@ -58,7 +57,7 @@ public final class EntityRegion implements EntityGateway {
     private final LocalEntities entities;
     private final ShardMessageExtractor extractor;
     private final List<ShardRouter> routers;
-    private final AtomicInteger heldMessageCount = new AtomicInteger();
+    private final HeldMessages.Counts heldMessageCounts;
     private final HotKeysTracker hotKeys;
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
@@ -87,6 +86,7 @@ public final class EntityRegion implements EntityGateway {
                 node.self().address());
         this.extractor = new ShardMessageExtractor(settings.shards());
         this.hotKeys = new HotKeysTracker(settings.shards());
+        this.heldMessageCounts = new HeldMessages.Counts(typeContext.settings().heldMessages());
         this.routers = IntStream.range(0, settings.shards())
                 .mapToObj(shard -> new ShardRouter(this, new ShardId(shard)))
                 .toList();
@@ -215,7 +215,7 @@ public final class EntityRegion implements EntityGateway {
 
     /** Returns the number of messages that are held on this node until their shard is located. */
     public int heldMessageCount() {
-        return heldMessageCount.get();
+        return heldMessageCounts.total();
     }
 
     /** Counts a message to a local entity for hot-key detection. */
@@ -230,8 +230,7 @@ public final class EntityRegion implements EntityGateway {
     }
 
     HeldMessages newHeldMessages() {
-        return new HeldMessages(
-                asks().budget(), heldMessageCount, typeContext.settings().heldMessages());
+        return new HeldMessages(asks().budget(), heldMessageCounts);
     }
 
     void tick(long nowNanos) {

@@ -3,9 +3,11 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +48,7 @@ final class GracefulLeave {
 
     private final ShardingNode node;
     private final Set<NodeId> otherLeavers = ConcurrentHashMap.newKeySet();
-    private volatile long unsentOnStreams;
+    private volatile List<OutboundStreams> lastStreams = List.of();
     private volatile boolean isLeaving;
     private volatile boolean hasTakenBack;
     private volatile boolean isHandingOff;
@@ -106,7 +108,7 @@ final class GracefulLeave {
 
     private CompletionStage<Done> announce() {
         isLeaving = true;
-        long undeliveredBefore = node.counters().undeliveredRequests.sum();
+        long undeliveredBefore = countUndelivered();
         node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
         if (!Cluster.get(node.system()).isTerminated() && node.lease().isValid()) {
             otherMembers()
@@ -130,11 +132,7 @@ final class GracefulLeave {
 
     private void completeWhenSent(CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos) {
         if ((answers.isDone() && !hasDeliverableRequests()) || System.nanoTime() - deadlineNanos >= 0) {
-            unsentOnStreams = isHandingOff
-                    ? otherMembers()
-                            .mapToLong(other -> node.streamsTo(other).queuedCount())
-                            .sum()
-                    : 0;
+            lastStreams = isHandingOff ? otherMembers().map(node::streamsTo).toList() : List.of();
             sent.complete(Done.done());
         } else {
             node.asks()
@@ -155,6 +153,11 @@ final class GracefulLeave {
                                 .anyMatch(other -> node.streamsTo(other).queuedCount() > 0));
     }
 
+    private long countUndelivered() {
+        return node.counters().undeliveredRequests.sum()
+                + node.counters().unsentRequests.sum();
+    }
+
     /** Nobody reads the metrics of a stopped node, so the total is logged. */
     private void reportDropped(long undeliveredBefore) {
         long unsent = node.regions().stream()
@@ -162,7 +165,9 @@ final class GracefulLeave {
                 .mapToLong(ShardRouter::heldTellCount)
                 .sum();
         node.counters().undeliveredRequests.add(unsent);
-        long dropped = node.counters().undeliveredRequests.sum() - undeliveredBefore + unsentOnStreams;
+        long dropped = countUndelivered()
+                - undeliveredBefore
+                + lastStreams.stream().mapToLong(OutboundStreams::queuedCount).sum();
         if (dropped > 0) {
             LOG.warn(
                     "Dropped [{}] queued messages during the shutdown, because they could be neither handled nor passed on in time",

@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -17,53 +18,83 @@ final class HeldMessages {
     private final Queue<RequestDelivery> handedBack = new ArrayDeque<>(0);
     private final Queue<RequestDelivery> unsent = new ArrayDeque<>();
     private final MemoryBudget budget;
-    private final AtomicInteger countOfType;
-    private final int limitOfType;
-    private long bytes;
+    private final Counts ofType;
+    private long unsentBytes;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param countOfType the number of held messages of all shards of the entity type
-     */
-    HeldMessages(MemoryBudget budget, AtomicInteger countOfType, int limitOfType) {
+    /** The held messages of all shards of an entity type. Those that were handed back have no limit. */
+    record Counts(int limit, AtomicInteger unsent, AtomicInteger handedBack) {
+        Counts(int limit) {
+            this(limit, new AtomicInteger(), new AtomicInteger());
+        }
+
+        int total() {
+            return unsent.get() + handedBack.get();
+        }
+    }
+
+    HeldMessages(MemoryBudget budget, Counts ofType) {
         this.budget = budget;
-        this.countOfType = countOfType;
-        this.limitOfType = limitOfType;
+        this.ofType = ofType;
     }
 
     /** Adds a new request. Returns false if there is no room for it. */
-    boolean offer(RequestDelivery delivery) {
-        if (!budget.hasRoom(MemoryUse.UNSENT_REQUESTS, delivery.estimatedBytes(), bytes)) {
+    boolean offer(RequestDelivery delivery, boolean mayOverdraw) {
+        int bytes = delivery.estimatedBytes();
+        if (!budget.hasRoom(MemoryUse.UNSENT_REQUESTS, bytes, unsentBytes)
+                && !(mayOverdraw && budget.mayOverdraw(bytes))) {
             budget.recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
-        if (countOfType.getAndUpdate(count -> count < limitOfType ? count + 1 : count) >= limitOfType) {
+        if (ofType.unsent().getAndUpdate(count -> count < ofType.limit() ? count + 1 : count) >= ofType.limit()) {
             return false;
         }
-        charge(delivery.estimatedBytes());
+        unsentBytes += bytes;
+        budget.charge(MemoryUse.UNSENT_REQUESTS, bytes);
         return unsent.add(delivery);
     }
 
-    /** Adds a request regardless of the limits, because its sender already considers it sent. */
+    /**
+     * Adds a request regardless of the limits, because its sender already considers it sent. It is still charged as
+     * queued, so that it takes no room from the requests to the shard's other entities.
+     */
     void addHandedBack(RequestDelivery delivery) {
-        countOfType.incrementAndGet();
-        charge(delivery.estimatedBytes());
+        ofType.handedBack().incrementAndGet();
+        budget.charge(MemoryUse.QUEUED, delivery.estimatedBytes());
         handedBack.add(delivery);
     }
 
     /** Discards the asks that are no longer waiting. */
     void removeFinished() {
-        handedBack.removeIf(this::releaseIfFinished);
-        unsent.removeIf(this::releaseIfFinished);
+        removeIf(delivery -> delivery.replyTo().isFinished());
     }
 
     /** Removes all requests and passes them on, in the order in which they were sent. */
     void drainTo(Consumer<RequestDelivery> target) {
-        for (int left = size(); left > 0; left--) {
-            RequestDelivery next = handedBack.isEmpty() ? unsent.remove() : handedBack.remove();
-            target.accept(next);
-            release(next);
+        removeIf(delivery -> {
+            target.accept(delivery);
+            return true;
+        });
+    }
+
+    private void removeIf(Predicate<RequestDelivery> tryTake) {
+        for (int left = handedBack.size(); left > 0; left--) {
+            RequestDelivery next = handedBack.remove();
+            if (tryTake.test(next)) {
+                ofType.handedBack().decrementAndGet();
+                budget.release(MemoryUse.QUEUED, next.estimatedBytes());
+            } else {
+                handedBack.add(next);
+            }
+        }
+        for (int left = unsent.size(); left > 0; left--) {
+            RequestDelivery next = unsent.remove();
+            if (tryTake.test(next)) {
+                ofType.unsent().decrementAndGet();
+                unsentBytes -= next.estimatedBytes();
+                budget.release(MemoryUse.UNSENT_REQUESTS, next.estimatedBytes());
+            } else {
+                unsent.add(next);
+            }
         }
     }
 
@@ -79,23 +110,5 @@ final class HeldMessages {
 
     boolean isEmpty() {
         return size() == 0;
-    }
-
-    private boolean releaseIfFinished(RequestDelivery delivery) {
-        boolean isFinished = delivery.replyTo().isFinished();
-        if (isFinished) {
-            release(delivery);
-        }
-        return isFinished;
-    }
-
-    private void release(RequestDelivery delivery) {
-        countOfType.decrementAndGet();
-        charge(-delivery.estimatedBytes());
-    }
-
-    private void charge(int addedBytes) {
-        bytes += addedBytes;
-        budget.charge(MemoryUse.UNSENT_REQUESTS, addedBytes);
     }
 }

@@ -47,10 +47,17 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
         } catch (UnserializableMessage unserializable) {
             return ShardedRef.failBeforeSending(unserializable, activity);
         }
+        long startNanos = gateway.asks().platform().nanoTime();
         return new RetryingAsk<R>(
                         gateway.asks(),
                         timeout,
-                        remaining -> target.askAttempt(request, remaining, sentKey, trace),
+                        remaining -> target.askAttempt(
+                                request,
+                                remaining,
+                                timeout.minusNanos(gateway.asks().platform().nanoTime() - startNanos)
+                                        .minus(remaining),
+                                sentKey,
+                                trace),
                         activity)
                 .start();
     }

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Moves the requests that a stopping shard has not handled to its next owner, by way of their senders. Each sender is
@@ -14,15 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * has them all before it finds the next owner. The shard therefore sends a marker behind them on each stream, and does
  * not stop until the markers have been echoed.
  *
- * <p>Which senders take their requests back is decided once. If that could change, one request might be handled here
- * after an earlier one had left. Thread safe.
+ * <p>Which senders take their requests back is decided once. Otherwise one request might be handled here after an
+ * earlier one had left. The tells of a sender that is removed meanwhile are passed on by this node. Thread safe.
  */
 final class QueueHandBack {
     private final ShardRouter router;
     private final ShardingNode node;
     private final long epoch;
     private final boolean hasNextOwner;
-    private final Collection<NodeId> members;
     private final Set<NodeId> takers;
     private final Set<Stream> unconfirmed = ConcurrentHashMap.newKeySet();
 
@@ -33,18 +33,25 @@ final class QueueHandBack {
         this.node = router.region().node();
         this.epoch = epoch;
         this.hasNextOwner = node.gracefulLeave().hasNextOwner(typeName());
-        this.members = node.members();
         this.takers = node.gracefulLeave().stayingMembers();
     }
 
-    /** Returns false if the request has to be handled here, because nobody would pass it on. */
-    boolean tryHandBack(RequestDelivery delivery) {
+    /**
+     * Returns the function that hands a request back, given the members that have not been removed. It returns false if
+     * the request has to be handled here, because nobody would pass it on.
+     */
+    Predicate<RequestDelivery> among(Set<NodeId> members) {
+        Set<NodeId> fixed = Set.copyOf(members);
+        return delivery -> tryHandBack(delivery, fixed);
+    }
+
+    private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {
         if (!hasNextOwner) {
             return false;
         }
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {
             takeBackLocally(delivery);
-        } else if (takers.contains(sender.from())) {
+        } else if (takers.contains(sender.from()) && members.contains(sender.from())) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));
             sender.handBack(router.shard().number(), epoch, delivery);
         } else if (members.contains(sender.from())) {

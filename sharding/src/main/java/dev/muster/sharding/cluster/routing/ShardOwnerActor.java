@@ -14,8 +14,10 @@ import dev.muster.sharding.core.entity.OverdueWork;
 import dev.muster.sharding.core.entity.ShardHost;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -52,6 +54,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     /** Null until the entities' time for their queues is over. */
     private @Nullable QueueHandBack handBack;
 
+    private final Set<NodeId> handBackMembers = new HashSet<>();
     private boolean isPassivating;
     private boolean hasPassivatedAll;
 
@@ -203,7 +206,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private void startHandBack() {
         handBack = new QueueHandBack(router, ownership.epoch());
-        host.handBackQueues(handBack::tryHandBack);
+        handBackMembers.addAll(node.members());
+        host.handBackQueues(handBack.among(handBackMembers));
     }
 
     private void onAllPassivated() {
@@ -226,6 +230,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         applyOutputs(ownership.onMemberRemoved(removed, System.nanoTime()));
         if (handBack != null) {
             handBack.onMemberRemoved(removed);
+            if (handBackMembers.remove(removed)) {
+                host.handBackQueues(handBack.among(handBackMembers));
+            }
             stopIfConfirmed();
         }
     }

@@ -43,7 +43,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private final GracePeriodGate gate = new GracePeriodGate();
     private final ShardRoute route = new ShardRoute(ShardingNode.MAX_LOCATE_BACKOFF.toNanos());
     private final HeldMessages heldMessages;
-    private final Target holdTarget = this::hold;
+    private final Target holdTarget = delivery -> hold(delivery, false);
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
     private volatile @Nullable ShardHost host;
@@ -120,6 +120,16 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      */
     @Override
     public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+        return send(delivery, cachedActivation, false);
+    }
+
+    @Override
+    public @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
+        return send(delivery, cachedActivation, delivery.replyTo().isOneWay());
+    }
+
+    private @Nullable Activation send(
+            RequestDelivery delivery, @Nullable Activation cachedActivation, boolean mayOverdraw) {
         if (target == holdTarget && !delivery.replyTo().isOneWay() && region.hasNoHost()) {
             // A timeout would leave the caller unsure of the outcome. A tell has no caller, so it waits for a host.
             delivery.replyTo()
@@ -137,11 +147,17 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             Target current = target;
             localHost = current == localTarget ? host : null;
             if (localHost == null) {
-                rejectionReason = current.deliver(delivery);
+                rejectionReason = current == holdTarget ? hold(delivery, mayOverdraw) : current.deliver(delivery);
             } else {
                 region.recordDelivery(delivery.entityId(), shard);
                 activation = localHost.findOpenActivation(delivery.entityId(), cachedActivation);
                 admission = localHost.admit(delivery, activation);
+                if (mayOverdraw
+                        && admission != Admission.ACCEPTED
+                        && admission != Admission.ENTITY_FULL
+                        && region.asks().budget().mayOverdraw(delivery.estimatedBytes())) {
+                    admission = Admission.ACCEPTED;
+                }
                 if (admission == Admission.ACCEPTED) {
                     activation = localHost.deliver(delivery, activation);
                 }
@@ -444,12 +460,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         }
     }
 
-    private @Nullable String hold(RequestDelivery delivery) {
+    private @Nullable String hold(RequestDelivery delivery, boolean mayOverdraw) {
         synchronized (this) {
             if (target != holdTarget) {
                 return target.deliver(delivery);
             }
-            if (!heldMessages.offer(delivery)) {
+            if (!heldMessages.offer(delivery, mayOverdraw)) {
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"
                         : "the owner of shard " + shard
@@ -470,7 +486,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private @Nullable String deliverLocally(RequestDelivery delivery) {
         ShardHost localHost = host;
         if (localHost == null) {
-            return hold(delivery);
+            return hold(delivery, false);
         }
         region.recordDelivery(delivery.entityId(), shard);
         localHost.deliver(delivery);

@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
@@ -92,7 +93,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(request, timeout, null, ObservedActivity.traceContextOf(activity), activity);
+        return ask(request, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity);
     }
 
     @Override
@@ -111,7 +112,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(request, askTimeout, null, ObservedActivity.traceContextOf(activity), activity);
+        return ask(request, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity);
     }
 
     @Override
@@ -206,9 +207,15 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 : this;
     }
 
-    /** Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity. */
-    <R> CompletionStage<R> askAttempt(Request<E, R> request, Duration timeout, DeliveryKey key, String trace) {
-        return ask(request, timeout, key, trace, null);
+    /**
+     * Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity.
+     *
+     * @param forLaterAttempts the time that the caller has left after this attempt
+     */
+    <R> CompletionStage<R> askAttempt(
+            Request<E, R> request, Duration timeout, Duration forLaterAttempts, DeliveryKey key, String trace) {
+        long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
+        return ask(request, timeout, (int) Math.max(0, laterMillis), key, trace, null);
     }
 
     private static void requireValidTimeout(Duration timeout) {
@@ -228,6 +235,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     private <R> CompletionStage<R> ask(
             Request<E, R> request,
             Duration timeout,
+            int laterAttemptsMillis,
             @Nullable DeliveryKey key,
             String trace,
             @Nullable ObservedActivity activity) {
@@ -245,6 +253,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return failBeforeSending(unserializable, activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
+        pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = content.withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (sender == null) {
@@ -296,7 +305,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return;
         }
         try {
-            send(delivery);
+            Activation previous = cachedActivation;
+            cache(route.sendFromHandler(delivery, previous), previous);
         } catch (Overloaded | UnserializableMessage rejected) {
             gateway.tellRetrier().recordDropped(rejected);
         }
@@ -304,7 +314,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     private void send(RequestDelivery delivery) {
         Activation previous = cachedActivation;
-        Activation current = route.send(delivery, previous);
+        cache(route.send(delivery, previous), previous);
+    }
+
+    private void cache(@Nullable Activation current, @Nullable Activation previous) {
         if (current != previous) {
             cachedActivation = current;
         }

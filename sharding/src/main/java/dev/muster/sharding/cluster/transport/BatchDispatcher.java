@@ -49,7 +49,8 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
     }
 
     @Override
-    public void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis) {
+    public void onRequest(
+            int shard, long epoch, RequestDelivery delivery, long correlationId, RemoteAsk.Timeouts timeouts) {
         TypeProtocol protocol = transport.protocols().find(delivery.entityType());
         if (protocol == null) {
             rejectUnknownType(delivery, correlationId);
@@ -57,7 +58,7 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
         }
         ReplyTo replyTo = correlationId == StreamItemCodec.NO_CORRELATION_ID
                 ? tellReplyTo
-                : newRemoteAsk(correlationId, timeoutMillis, protocol);
+                : newRemoteAsk(correlationId, timeouts, protocol);
         RequestDelivery withReplyTo = delivery.withReplyTo(replyTo);
         if (!replyTo.isOneWay() && replyStream().refuseIfRepliesAreBackedUp(withReplyTo)) {
             return;
@@ -115,8 +116,8 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
         transport.counters().unknownItems.increment();
     }
 
-    private ReplyTo newRemoteAsk(long correlationId, long timeoutMillis, TypeProtocol protocol) {
-        return new RemoteAsk(replyStream(), correlationId, timeoutMillis, protocol, transport.protocols());
+    private ReplyTo newRemoteAsk(long correlationId, RemoteAsk.Timeouts timeouts, TypeProtocol protocol) {
+        return new RemoteAsk(replyStream(), correlationId, timeouts, protocol, transport.protocols());
     }
 
     private OutboundStream replyStream() {

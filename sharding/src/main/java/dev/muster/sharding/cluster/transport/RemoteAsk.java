@@ -16,24 +16,27 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     private final OutboundStream replyStream;
     private final long correlationId;
-    private final long timeoutMillis;
+    private final Timeouts timeouts;
     private final long arrivedNanos = System.nanoTime();
     private final TypeProtocol protocol;
     private final ProtocolRegistry protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
     /**
-     * Creates the reply target for an ask from the node that {@code replyStream} leads to.
+     * The time that was left when the request was sent, or a negative value if the sender did not include it.
      *
-     * @param timeoutMillis how much longer the caller was going to wait when the request was sent; negative if unknown
+     * @param callerMillis includes the later attempts of an idempotent request
      */
+    public record Timeouts(long attemptMillis, long callerMillis) {}
+
+    /** Creates the reply target for an ask from the node that {@code replyStream} leads to. */
     public RemoteAsk(
             OutboundStream replyStream,
             long correlationId,
-            long timeoutMillis,
+            Timeouts timeouts,
             TypeProtocol protocol,
             ProtocolRegistry protocols) {
-        this.timeoutMillis = timeoutMillis;
+        this.timeouts = timeouts;
         this.replyStream = replyStream;
         this.correlationId = correlationId;
         this.protocol = protocol;
@@ -54,18 +57,27 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
 
     @Override
     public long remainingMillis() {
+        return remainderOf(timeouts.attemptMillis());
+    }
+
+    @Override
+    public long callerRemainingMillis() {
+        return remainderOf(timeouts.callerMillis());
+    }
+
+    private long remainderOf(long timeoutMillis) {
         long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedNanos);
         return timeoutMillis < 0 ? timeoutMillis : Math.max(0, timeoutMillis - waitedMillis);
     }
 
     @Override
     public boolean hasExpired() {
-        return remainingMillis() == 0;
+        return callerRemainingMillis() == 0;
     }
 
     @Override
     public long timeoutMillis() {
-        return timeoutMillis;
+        return timeouts.callerMillis();
     }
 
     @Override

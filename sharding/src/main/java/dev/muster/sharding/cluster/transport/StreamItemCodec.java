@@ -10,6 +10,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -63,9 +64,9 @@ public final class StreamItemCodec {
          * Receives a request.
          *
          * @param correlationId the id that the reply must carry, or 0 for a tell
-         * @param timeoutMillis how much longer the caller waits, or -1 if the sender did not include that
          */
-        void onRequest(int shard, long epoch, RequestDelivery delivery, long correlationId, long timeoutMillis);
+        void onRequest(
+                int shard, long epoch, RequestDelivery delivery, long correlationId, RemoteAsk.Timeouts timeouts);
 
         void onReply(StreamItem.Reply reply);
 
@@ -159,8 +160,8 @@ public final class StreamItemCodec {
     }
 
     /**
-     * Writes the trace and, for an ask, the remaining timeout and the key's fingerprint. Earlier releases skip the
-     * fields they do not know.
+     * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
+     * attempts. Earlier releases skip the fields they do not know.
      */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
         long remainingMillis = delivery.replyTo().remainingMillis();
@@ -171,6 +172,9 @@ public final class StreamItemCodec {
             RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
             if (fingerprint != null) {
                 out.writeBytes(fingerprint.toBytes());
+                if (delivery.replyTo() instanceof ExpiringAsk ask) {
+                    out.writeVarint(ask.callerRemainingMillis());
+                }
             }
         }
     }
@@ -325,9 +329,14 @@ public final class StreamItemCodec {
         if (key instanceof IdempotencyKey idempotencyKey && in.hasMoreInSection(end)) {
             key = idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(in.readBytes(MAX_FINGERPRINT_BYTES)));
         }
+        long callerTimeoutMillis = timeoutMillis;
+        if (key instanceof IdempotencyKey) {
+            callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
+        }
         in.endSection(end);
         RequestDelivery delivery = new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace);
-        handler.onRequest(shard, epoch, delivery, correlationId, timeoutMillis);
+        handler.onRequest(
+                shard, epoch, delivery, correlationId, new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }
 
     private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end) {

@@ -22,8 +22,8 @@ final class InputQueue {
 
     private long chargedBacklogBytes;
 
-    /** Whether all requests have been offered for a hand-back, so that those that remain have been declined. */
-    private boolean isHandedBack;
+    /** The hand-back that has declined all requests that are here, if any. */
+    private @Nullable Predicate<RequestDelivery> offeredTo;
 
     InputQueue(MailboxRunner mailbox, LocalEntities entities) {
         this.mailbox = mailbox;
@@ -71,8 +71,8 @@ final class InputQueue {
 
     /** Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered. */
     void handBack(Predicate<RequestDelivery> tryHandBack) {
-        if (!isHandedBack) {
-            isHandedBack = true;
+        if (!tryHandBack.equals(offeredTo)) {
+            offeredTo = tryHandBack;
             if (backlog != null) {
                 backlog.removeIf(tryHandBack);
             }
@@ -95,7 +95,7 @@ final class InputQueue {
     }
 
     void stashOrRefuse(Object message) {
-        isHandedBack &= !(message instanceof RequestDelivery);
+        offeredTo = message instanceof RequestDelivery ? null : offeredTo;
         if (!stash.offer(message)) {
             entities.rejector().rejectOverloaded((RequestDelivery) message, stash.requestCount());
         }

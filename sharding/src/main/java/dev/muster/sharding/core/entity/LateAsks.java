@@ -74,7 +74,7 @@ final class LateAsks {
      */
     boolean tryAdmit(@Nullable ExpiringAsk ask, int waitingRequests, @Nullable ServiceTime time) {
         long waitNanos = 2 * poolWait.estimateNanos() + (time == null ? 0 : waitingRequests * time.averageNanos);
-        long remainingMillis = ask == null ? -1 : ask.remainingMillis();
+        long remainingMillis = ask == null ? -1 : ask.callerRemainingMillis();
         if (remainingMillis >= 0 && waitNanos > TimeUnit.MILLISECONDS.toNanos(remainingMillis)) {
             lastLateNanos = clock.getAsLong();
             return false;
@@ -109,7 +109,7 @@ final class LateAsks {
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(ask.timeoutMillis());
         long averageNanos = time.averageNanos == 0 ? ofAllEntities.averageNanos : time.averageNanos;
         long neededNanos = Math.min(timeoutNanos / 2, 2 * averageNanos + timeoutNanos / 10);
-        boolean isLate = timeoutNanos >= 0 && TimeUnit.MILLISECONDS.toNanos(ask.remainingMillis()) <= neededNanos;
+        boolean isLate = timeoutNanos >= 0 && TimeUnit.MILLISECONDS.toNanos(ask.callerRemainingMillis()) <= neededNanos;
         if (isLate) {
             lastLateNanos = clock.getAsLong();
             poolWait.onDropped();

@@ -232,7 +232,8 @@ public final class ShardHost {
      * Ends the time that {@link #passivateAll} has given the entities for their queues. Each finishes its current input,
      * offers its other requests to {@code tryHandBack} in order, and handles only those that it declines.
      *
-     * @param tryHandBack thread safe; it must take either all or none of the requests from one sender
+     * @param tryHandBack thread safe; it must take either all or none of the requests from one sender. A later call
+     *     may pass one that takes more
      */
     public void handBackQueues(Predicate<RequestDelivery> tryHandBack) {
         shard.startHandBack(tryHandBack);

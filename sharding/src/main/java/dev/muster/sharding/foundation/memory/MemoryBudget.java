@@ -14,7 +14,8 @@ import org.apache.pekko.actor.Extension;
  * Thresholds for Shared-Memory Packet Switches", 1998), applied on two levels:
  *
  * <ul>
- *   <li>A {@link MemoryUse} can grow to three quarters of what the other uses have left.
+ *   <li>A {@link MemoryUse} can grow to three quarters of what the other uses have left, and to 1/32 of the
+ *       budget even if they have overdrawn it.
  *   <li>A <em>holder</em>, such as an entity, a caller or a stream, can grow only while it holds less than the
  *       {@linkplain #room room} that is left for its use. So one holder gets at most half, and {@code n} greedy ones
  *       leave a newcomer as much as each of them has.
@@ -31,6 +32,7 @@ public final class MemoryBudget implements Extension {
     private static final long MIN_LIMIT_BYTES = 1 << 10;
     private static final long MAX_LIMIT_BYTES = 1L << 50;
     private static final int HEAP_DIVISOR = 4;
+    private static final int MIN_SHARE_DIVISOR = 32;
     private static final int USES = MemoryUse.values().length;
 
     private static final PerSystemExtensionId<MemoryBudget> ID =
@@ -86,7 +88,7 @@ public final class MemoryBudget implements Extension {
     /** Returns how many more bytes a use may hold. The result is negative if it already holds too many. */
     public long room(MemoryUse use) {
         long own = usedBytes.get(use.ordinal());
-        return (limitBytes - (usedBytes() - own)) / 4 * 3 - own;
+        return Math.max(limitBytes / MIN_SHARE_DIVISOR, (limitBytes - (usedBytes() - own)) / 4 * 3) - own;
     }
 
     /**
@@ -105,6 +107,11 @@ public final class MemoryBudget implements Extension {
             charge(use, bytes);
         }
         return fits;
+    }
+
+    /** Returns whether work that would be lost if it were refused may exceed the budget, by up to half. */
+    public boolean mayOverdraw(long bytes) {
+        return usedBytes() + bytes <= limitBytes + limitBytes / 2;
     }
 
     /** Charges work that cannot be refused. A negative amount is a release. */

@@ -21,7 +21,7 @@ public enum MemoryUse {
     BODIES,
     /** Requests that wait for their shard to be located, or to be sent to another node. */
     UNSENT_REQUESTS,
-    /** Large requests that their caller's node keeps for a resend until they are answered. */
+    /** Asks that wait for their reply, on their caller's node. */
     PENDING_ASKS,
     /** Replies and events that wait to be sent to another node or an HTTP client. */
     UNSENT_REPLIES;

@@ -84,6 +84,7 @@ public final class AskRegistry implements Extension {
     private final ProtocolRegistry protocols;
     private final MemoryBudget budget;
     private final LargeReplies largeReplies;
+    private final AskCharges charges;
     private final ShardingStats counters;
 
     /**
@@ -98,6 +99,7 @@ public final class AskRegistry implements Extension {
             ProtocolRegistry protocols,
             MemoryBudget budget) {
         this.budget = budget;
+        this.charges = new AskCharges(budget);
         this.largeReplies = new LargeReplies(budget, task -> threads.executor().execute(task));
         this.platform = Platform.of(system);
         this.originNanos = platform.nanoTime();
@@ -234,6 +236,10 @@ public final class AskRegistry implements Extension {
         }
     }
 
+    AskCharges charges() {
+        return charges;
+    }
+
     LargeReplies largeReplies() {
         return largeReplies;
     }
@@ -295,6 +301,7 @@ public final class AskRegistry implements Extension {
             sizeAfterLastScan = longRunning.size();
         }
         isFull = longRunning.size() > MAX_PENDING_ASKS;
+        charges.refresh();
     }
 
     /**
@@ -318,6 +325,7 @@ public final class AskRegistry implements Extension {
             return true;
         }
         earliestDeadlineNanos = Math.min(earliestDeadlineNanos, ask.deadlineNanos());
+        ask.chargeIfWaiting(nowNanos);
         return false;
     }
 

@@ -10,7 +10,6 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
 import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
@@ -30,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  * thread that might be blocked too. Thread safe.
  */
 public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk {
-    /** Smaller requests are bounded by the number of pending asks, and by the queues in which they wait. */
-    private static final int MAX_UNCHARGED_BYTES = 2 << 10;
+    private static final long MAX_UNCHARGED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     @SuppressWarnings("rawtypes") // A class literal cannot carry a type argument.
     private static final AtomicIntegerFieldUpdater<PendingAsk> CHARGED_BYTES =
@@ -57,6 +55,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     private @Nullable Runnable beforeWaitAction;
 
     private volatile int chargedBytes;
+    private int laterAttemptsMillis;
 
     private volatile @Nullable Rejection rejection;
 
@@ -188,24 +187,60 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Stores the delivery for retries. Must be called before the request is sent. */
     public void setDelivery(RequestDelivery sentDelivery) {
         delivery = sentDelivery;
-        if (sentDelivery.payloadBytes() > MAX_UNCHARGED_BYTES) {
-            asks.budget().charge(MemoryUse.PENDING_ASKS, sentDelivery.payloadBytes());
-            chargedBytes = sentDelivery.payloadBytes();
+    }
+
+    /**
+     * Like {@link #setDelivery}, for the request of a caller, which is charged to the memory budget. Fails the ask and
+     * returns false if there is no room for it.
+     */
+    public boolean trySetDelivery(RequestDelivery sentDelivery) {
+        int bytes = sentDelivery.estimatedBytes();
+        boolean isLarge = bytes > AskCharges.MAX_SMALL_BYTES;
+        if ((isLarge || asks.charges().isTight()) && !asks.charges().hasRoom(holder(), bytes)) {
+            asks.refuseForLackOfMemory(this, sentDelivery);
+            return false;
+        }
+        delivery = sentDelivery;
+        if (isLarge) {
+            charge(sentDelivery);
+        }
+        return true;
+    }
+
+    /** Charges a caller's ask that has not been answered promptly. */
+    void chargeIfWaiting(long nowNanos) {
+        RequestDelivery waiting = delivery;
+        if (chargedBytes == 0
+                && nowNanos - startNanos > MAX_UNCHARGED_NANOS
+                && waiting != null
+                && waiting.isFromCaller()) {
+            charge(waiting);
+        }
+    }
+
+    private void charge(RequestDelivery kept) {
+        if (CHARGED_BYTES.compareAndSet(this, 0, kept.estimatedBytes())) {
+            asks.charges().charge(holder(), kept.estimatedBytes());
             if (isDone()) {
-                release();
+                releaseCharge();
             }
         }
     }
 
-    /** Like {@link #setDelivery}, but fails the ask and returns false if the node has no room to keep the request. */
-    public boolean trySetDelivery(RequestDelivery sentDelivery) {
-        int bytes = sentDelivery.payloadBytes();
-        if (bytes > MAX_UNCHARGED_BYTES && !asks.budget().hasRoom(MemoryUse.PENDING_ASKS, bytes, 0)) {
-            asks.refuseForLackOfMemory(this, sentDelivery);
-            return false;
+    private void releaseCharge() {
+        int bytes = chargedBytes == 0 ? 0 : CHARGED_BYTES.getAndSet(this, 0);
+        if (bytes != 0) {
+            asks.charges().charge(holder(), -bytes);
         }
-        setDelivery(sentDelivery);
-        return true;
+    }
+
+    private AskCharges.Holder holder() {
+        return new AskCharges.Holder(target, entityId, requestClass);
+    }
+
+    /** Sets how much longer the caller keeps retrying after this attempt. Must be called before the request is sent. */
+    public void setLaterAttemptsMillis(int millis) {
+        laterAttemptsMillis = millis;
     }
 
     /**
@@ -285,13 +320,18 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     @Override
     public long timeoutMillis() {
-        return timeout.toMillis();
+        return timeout.toMillis() + laterAttemptsMillis;
+    }
+
+    @Override
+    public long callerRemainingMillis() {
+        return Math.max(0, TimeUnit.NANOSECONDS.toMillis(deadlineNanos() - asks.elapsedNanos()) + laterAttemptsMillis);
     }
 
     /** Reads no clock for an ask that is still pending, because the sweep completes an expired one. */
     @Override
     public boolean hasExpired() {
-        return isDone() && remainingMillis() == 0;
+        return isDone() && callerRemainingMillis() == 0;
     }
 
     @Override
@@ -462,9 +502,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         if (isDone()) {
             delivery = null;
             beforeWaitAction = null;
-            if (chargedBytes != 0) {
-                asks.budget().release(MemoryUse.PENDING_ASKS, CHARGED_BYTES.getAndSet(this, 0));
-            }
+            releaseCharge();
         }
         if (correlationId != 0) {
             asks.unregisterRemoteAsk(correlationId);

@@ -242,7 +242,7 @@ final class SimulatedNetwork {
         NetworkReplyTo(Message message, SimulatedGateway target) {
             this.message = message;
             this.target = target;
-            this.timeoutMillis = remainingMillis();
+            this.timeoutMillis = callerRemainingMillis();
         }
 
         @Override
@@ -280,7 +280,12 @@ final class SimulatedNetwork {
 
         @Override
         public boolean hasExpired() {
-            return remainingMillis() == 0;
+            return callerRemainingMillis() == 0;
+        }
+
+        @Override
+        public long callerRemainingMillis() {
+            return message.delivery().replyTo() instanceof ExpiringAsk ask ? ask.callerRemainingMillis() : -1;
         }
 
         @Override

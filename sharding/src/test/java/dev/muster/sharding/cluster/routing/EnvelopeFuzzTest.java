@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.cluster.transport.MessageChunk;
+import dev.muster.sharding.cluster.transport.RemoteAsk;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamItemCodec;
@@ -57,7 +58,7 @@ class EnvelopeFuzzTest {
         private int items;
 
         @Override
-        public void onRequest(int shard, long epoch, RequestDelivery delivery, long ask, long timeoutMillis) {
+        public void onRequest(int shard, long epoch, RequestDelivery delivery, long ask, RemoteAsk.Timeouts timeouts) {
             assertThat(shard).isNotNegative();
             items++;
         }

@@ -17,10 +17,10 @@ class LateAsksTest {
     private final LateAsks.ServiceTime time = new LateAsks.ServiceTime();
 
     /** Inherits the methods that discard replies. */
-    private record Ask(long timeoutMillis, long remainingMillis) implements ExpiringAsk, OneWayReplyTo {
+    private record Ask(long timeoutMillis, long callerRemainingMillis) implements ExpiringAsk, OneWayReplyTo {
         @Override
         public boolean hasExpired() {
-            return remainingMillis == 0;
+            return callerRemainingMillis == 0;
         }
 
         @Override

@@ -45,6 +45,13 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void a_use_keeps_some_room_while_another_has_overdrawn_the_budget() {
+        budget.charge(QUEUED, 20_000);
+
+        assertThat(budget.room(BODIES)).isEqualTo(250);
+    }
+
+    @Test
     void a_release_makes_room_again() {
         long held = fill(QUEUED);
 
