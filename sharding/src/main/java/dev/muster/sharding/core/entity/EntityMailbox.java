@@ -29,19 +29,10 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
     /** Null until an instance has started a pipe. */
     private @Nullable PipeValidity pipes;
 
-    /**
-     * Written by many threads without synchronization, because {@link PassivationPolicy} tolerates slightly inaccurate
-     * values.
-     */
-    private long lastUsedNanos;
-
-    private int uses;
-
     EntityMailbox(ShardContext shard, String id) {
         super(shard.entities(), id);
         this.shard = shard;
         this.id = id;
-        this.lastUsedNanos = entities().coarseNanos();
     }
 
     @Override
@@ -91,8 +82,7 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
 
     /** Enqueues a request, whether or not there is room. Returns false if the mailbox is closed. Thread safe. */
     final boolean deliver(RequestDelivery delivery) {
-        markUsed();
-        uses++;
+        countUse();
         if (delivery.key() != null) {
             shard.recentOutcomes().onArrival(delivery);
         }
@@ -110,21 +100,6 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
     /** Enqueues a message after a delay. */
     final Cancellable tellAfter(Duration delay, Object message) {
         return entities().scheduleOnce(delay, () -> tell(message));
-    }
-
-    /** Restarts the idle timeout. Thread safe. */
-    final void markUsed() {
-        lastUsedNanos = entities().coarseNanos();
-    }
-
-    @Override
-    public long lastUsedNanos() {
-        return lastUsedNanos;
-    }
-
-    @Override
-    public final int uses() {
-        return uses;
     }
 
     @Override

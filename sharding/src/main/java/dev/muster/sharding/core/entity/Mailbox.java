@@ -94,6 +94,11 @@ class Mailbox {
     /** Is called by the consumer that has removed all messages. */
     void onStackTaken(int requests, long bytes) {}
 
+    /** Returns whether the mailbox is empty and its consumer is not scheduled. Thread safe; the result may be stale. */
+    final boolean isIdle() {
+        return head == IDLE;
+    }
+
     /** Thread safe; a mailbox never opens again. */
     final boolean isClosed() {
         return head == CLOSED;

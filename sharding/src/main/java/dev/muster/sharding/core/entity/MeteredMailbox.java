@@ -34,6 +34,14 @@ abstract class MeteredMailbox extends MailboxRunner {
 
     private final LocalEntities entities;
     private final short roundingOffset;
+
+    /**
+     * Written by many threads without synchronization, because {@link PassivationPolicy} tolerates slightly inaccurate
+     * values. Declared here to share a cache line with the other fields that a producer touches.
+     */
+    private long lastUsedNanos;
+
+    private int uses;
     private int takenRequests;
     private long takenBytes;
     private int writeBytes;
@@ -49,6 +57,7 @@ abstract class MeteredMailbox extends MailboxRunner {
     MeteredMailbox(LocalEntities entities, String id) {
         super(entities.executor());
         this.entities = entities;
+        this.lastUsedNanos = entities.coarseNanos();
         this.roundingOffset = (short) ((id.hashCode() * 0x9E37_79B9) >>> (Integer.SIZE - BLOCK_BITS));
         entities.budget().charge(MemoryUse.ACTIVATIONS, ACTIVATION_BYTES);
     }
@@ -57,8 +66,35 @@ abstract class MeteredMailbox extends MailboxRunner {
         return entities;
     }
 
+    /** Restarts the idle timeout. Thread safe. */
+    final void markUsed() {
+        lastUsedNanos = entities.coarseNanos();
+    }
+
+    /** Thread safe. */
+    final void countUse() {
+        markUsed();
+        uses++;
+    }
+
+    @Override
+    public long lastUsedNanos() {
+        return lastUsedNanos;
+    }
+
+    @Override
+    public final int uses() {
+        return uses;
+    }
+
     /** Returns whether there is room and time for a request. Thread safe. */
     final Admission admit(RequestDelivery delivery) {
+        // Kept short for the common case, so that it is inlined into the send path.
+        boolean isQuiet = isIdle() && queue == null && delivery.payloadBytes() <= SMALL_REQUEST_BYTES / 2;
+        return isQuiet && !entities.lateAsks().isOverloaded() ? Admission.ACCEPTED : admitBehindOthers(delivery);
+    }
+
+    private Admission admitBehindOthers(RequestDelivery delivery) {
         MessageNode top = peek();
         int waitingRequests = takenRequests + (top == null ? 0 : top.stackedRequests());
         long heldBytes = takenBytes + writeBytes + (top == null ? 0 : top.stackedBytes());
@@ -148,8 +184,10 @@ abstract class MeteredMailbox extends MailboxRunner {
     /** Brings the charges up to date with what the runner still holds. */
     final void updateCharge() {
         int blocks = blocksOf(takenBytes + writeBytes + (queue == null ? 0 : queue.bytes(false)));
-        chargeBlocks(blocks - chargedBlocks);
-        chargedBlocks = blocks;
+        if (blocks != chargedBlocks) {
+            chargeBlocks(blocks - chargedBlocks);
+            chargedBlocks = blocks;
+        }
         if (queue != null) {
             queue.updateBacklogCharge();
         }

@@ -93,7 +93,13 @@ public final class ShardHost {
      * @param cached an earlier result for the same entity, which saves a lookup
      */
     public @Nullable Activation findOpenActivation(String entityId, @Nullable Activation cached) {
-        Activation found = cached == null || cached.isClosed() ? activations.get(entityId) : cached;
+        if (cached != null) {
+            cached.markUsed(); // Writing first fetches the cache line once, and not again for the write after a read.
+            if (!cached.isClosed()) {
+                return cached;
+            }
+        }
+        Activation found = activations.get(entityId);
         return found == null || found.isClosed() ? null : found;
     }
 
