@@ -234,15 +234,17 @@ public final class ApiDispatcher implements AutoCloseable {
                     Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
         } else if (idempotency != null) {
             OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
-            return parent -> call(operation, encoder, () -> idempotency.send(receiver, request, sent, timeout, parent));
+            return parent -> call(
+                    operation, target.id(), encoder, () -> idempotency.send(receiver, request, sent, timeout, parent));
         }
-        return parent -> call(operation, encoder, () -> OutsideCalls.ask(receiver, request, timeout, parent));
+        return parent ->
+                call(operation, target.id(), encoder, () -> OutsideCalls.ask(receiver, request, timeout, parent));
     }
 
     /** Sends an ask if there is room for its response, and converts the reply. */
     private CompletionStage<ApiResponse> call(
-            Operation operation, Executor encoder, Supplier<CompletionStage<Object>> ask) {
-        ExpectedResponses.Reservation reservation = memory.expected().tryReserve(operation.json());
+            Operation operation, String entityId, Executor encoder, Supplier<CompletionStage<Object>> ask) {
+        ExpectedResponses.Reservation reservation = memory.expected().tryReserve(operation.json(), entityId);
         if (reservation == null) {
             return CompletableFuture.completedFuture(refuse(new ApiProblem(
                     ProblemType.OVERLOADED, "This node has no memory for the response now. Try again later.")));

@@ -27,6 +27,9 @@ public final class ExpectedResponses {
     /** Has only the operations whose last reply was large. */
     private final Map<Object, Sizes> sizesByOperation = new ConcurrentHashMap<>();
 
+    /** Each entity is a holder, so that a slow one cannot reserve all the room. */
+    private final Map<String, Long> bytesByEntity = new ConcurrentHashMap<>();
+
     private record Sizes(int previous, int last) {}
 
     ExpectedResponses(MemoryBudget budget) {
@@ -39,23 +42,32 @@ public final class ExpectedResponses {
      *
      * @param operation one of a fixed set of keys
      */
-    public @Nullable Reservation tryReserve(Object operation) {
+    public @Nullable Reservation tryReserve(Object operation, String entityId) {
         Sizes sizes = sizesByOperation.isEmpty() ? null : sizesByOperation.get(operation);
         long bytes = sizes == null ? 0 : (long) COPIES * Math.min(sizes.previous(), sizes.last());
-        if (bytes > 0 && !budget.tryCharge(MemoryUse.UNSENT_REPLIES, bytes, 0)) {
+        if (bytes > 0 && !budget.tryCharge(MemoryUse.UNSENT_REPLIES, bytes, bytesByEntity.getOrDefault(entityId, 0L))) {
             budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
             return null;
         }
-        return new Reservation(operation, bytes);
+        addHeld(entityId, bytes);
+        return new Reservation(operation, entityId, bytes);
+    }
+
+    private void addHeld(String entityId, long bytes) {
+        if (bytes != 0) {
+            bytesByEntity.merge(entityId, bytes, (held, more) -> held + more == 0 ? null : held + more);
+        }
     }
 
     /** The memory of one call's reply. Its methods must be called one after the other. */
     public final class Reservation {
         private final Object operation;
+        private final String entityId;
         private long chargedBytes;
         private int replyBytes;
 
-        private Reservation(Object operation, long chargedBytes) {
+        private Reservation(Object operation, String entityId, long chargedBytes) {
+            this.entityId = entityId;
             this.operation = operation;
             this.chargedBytes = chargedBytes;
         }
@@ -70,6 +82,7 @@ public final class ExpectedResponses {
             }
             sizesByOperation.merge(operation, new Sizes(0, bytes), (known, added) -> new Sizes(known.last(), bytes));
             budget.charge(MemoryUse.UNSENT_REPLIES, (long) COPIES * bytes - chargedBytes);
+            addHeld(entityId, (long) COPIES * bytes - chargedBytes);
             chargedBytes = (long) COPIES * bytes;
             replyBytes = bytes;
             boolean fits = arrivedBytes.addAndGet(bytes) <= ceilingBytes;
@@ -82,6 +95,7 @@ public final class ExpectedResponses {
         public void release() {
             if (chargedBytes > 0) {
                 budget.release(MemoryUse.UNSENT_REPLIES, chargedBytes);
+                addHeld(entityId, -chargedBytes);
                 arrivedBytes.addAndGet(-replyBytes);
                 chargedBytes = 0;
             }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A response cannot be refused, because its request has already run. Room is made instead by disconnecting the
  * client that has waited longest, so that clients which do not read cannot displace those that do. All HTTP clients
  * together are one holder of the budget, which leaves room for replies to other nodes. Beyond that share, a client has
- * one second to read. Beyond the ceiling, it has no time at all.
+ * one second to read. Beyond the ceiling, it has no time at all, unless its write reports progress.
  */
 public final class UnsentResponses {
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -42,6 +42,12 @@ public final class UnsentResponses {
 
         /** Releases the memory. Further calls have no effect. */
         void release();
+
+        /**
+         * Reports that a blocking write has begun or advanced. The response then always has the grace period, counted
+         * from the last report, because the number of threads bounds such responses.
+         */
+        default void onProgress() {}
     }
 
     UnsentResponses(MemoryBudget budget, LongSupplier nanoClock) {
@@ -62,6 +68,17 @@ public final class UnsentResponses {
             return Charge.NONE;
         }
         Entry entry = new Entry(address, bytes, disconnect, nanoClock.getAsLong());
+        add(entry);
+        return entry;
+    }
+
+    /** Like {@link #charge}, for a response that one of a few threads writes. It reports its progress. */
+    public Charge chargeBlockingWrite(long bytes, Runnable disconnect) {
+        if (bytes <= HttpMemory.FREE_BYTES) {
+            return Charge.NONE;
+        }
+        Entry entry = new Entry(null, bytes, disconnect, nanoClock.getAsLong());
+        entry.onProgress();
         add(entry);
         return entry;
     }
@@ -112,7 +129,13 @@ public final class UnsentResponses {
     /** Spares the last response, so that one of any size can be sent. */
     private synchronized void disconnectOldest() {
         while (waiting.size() > 1) {
-            Entry oldest = waiting.iterator().next();
+            Entry oldest = waiting.stream()
+                    .filter(entry -> !entry.isAdvancing())
+                    .findFirst()
+                    .orElse(null);
+            if (oldest == null) {
+                return;
+            }
             long roomBytes = budget.room(MemoryUse.UNSENT_REPLIES) + chargedBytes - waitingBytes;
             boolean isStalled = nanoClock.getAsLong() - oldest.sinceNanos >= GRACE_NANOS;
             if (waitingBytes <= ceilingBytes && (waitingBytes <= roomBytes || !isStalled)) {
@@ -144,7 +167,8 @@ public final class UnsentResponses {
         final @Nullable InetAddress address;
         final long bytes;
         final Runnable disconnect;
-        final long sinceNanos;
+        volatile long sinceNanos;
+        volatile boolean reportsProgress;
         boolean isReleased;
 
         Entry(@Nullable InetAddress address, long bytes, Runnable disconnect, long sinceNanos) {
@@ -152,6 +176,16 @@ public final class UnsentResponses {
             this.bytes = bytes;
             this.disconnect = disconnect;
             this.sinceNanos = sinceNanos;
+        }
+
+        boolean isAdvancing() {
+            return reportsProgress && nanoClock.getAsLong() - sinceNanos < GRACE_NANOS;
+        }
+
+        @Override
+        public void onProgress() {
+            sinceNanos = nanoClock.getAsLong();
+            reportsProgress = true;
         }
 
         @Override

@@ -27,6 +27,9 @@ import org.slf4j.Logger;
  * {@linkplain #readRequest read} and validated, and then {@linkplain #respond handled}, possibly on another thread.
  */
 final class HttpCall {
+    /** A response is written in slices, which shows whether its client is reading. */
+    private static final int SLICE_BYTES = 16 << 10;
+
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
 
@@ -226,11 +229,14 @@ final class HttpCall {
         boolean hasBody = !exchange.method().equals("HEAD") && response.status() != 204 && response.status() != 304;
         int bytes = hasBody ? response.body().length : 0;
         // An interrupt closes a connection of the JDK's server. The threads of other servers are not ours to interrupt.
-        UnsentResponses.Charge charge =
-                chargeUnsent(bytes, exchange instanceof JdkExchange ? Thread.currentThread()::interrupt : () -> {});
+        UnsentResponses.Charge charge = exchange instanceof JdkExchange && !isForOperators()
+                ? routes.memory().unsent().chargeBlockingWrite(bytes, Thread.currentThread()::interrupt)
+                : chargeUnsent(bytes, () -> {});
         try (OutputStream out = exchange.respond(response.status(), headers, bytes)) {
-            if (bytes > 0) {
-                out.write(response.body());
+            byte[] body = response.body();
+            for (int offset = 0; offset < bytes; offset += SLICE_BYTES) {
+                out.write(body, offset, Math.min(SLICE_BYTES, bytes - offset));
+                charge.onProgress();
             }
         } finally {
             charge.release();

@@ -17,7 +17,7 @@ class ExpectedResponsesTest {
     void one_large_reply_reserves_nothing() {
         complete(MEGABYTE);
 
-        expected.tryReserve("export");
+        expected.tryReserve("export", "a");
 
         assertThat(budget.usedBytes()).isZero();
     }
@@ -26,12 +26,25 @@ class ExpectedResponsesTest {
     void an_operation_with_large_replies_is_refused_while_their_room_is_taken() {
         complete(MEGABYTE);
         complete(MEGABYTE);
-        ExpectedResponses.Reservation first = expected.tryReserve("export");
+        ExpectedResponses.Reservation first = expected.tryReserve("export", "a");
 
-        assertThat(expected.tryReserve("export")).isNull();
-        assertThat(expected.tryReserve("balance")).isNotNull();
+        assertThat(expected.tryReserve("export", "a")).isNull();
+        assertThat(expected.tryReserve("balance", "a")).isNotNull();
         first.release();
-        assertThat(expected.tryReserve("export")).isNotNull();
+        assertThat(expected.tryReserve("export", "a")).isNotNull();
+    }
+
+    @Test
+    void one_entity_leaves_room_for_the_calls_to_others() {
+        complete(MEGABYTE / 8);
+        complete(MEGABYTE / 8);
+
+        long accepted = Stream.generate(() -> expected.tryReserve("export", "slow"))
+                .takeWhile(call -> call != null)
+                .count();
+
+        assertThat(accepted).isPositive();
+        assertThat(expected.tryReserve("export", "quiet")).isNotNull();
     }
 
     @Test
@@ -40,15 +53,16 @@ class ExpectedResponsesTest {
         complete(MEGABYTE);
         complete(100);
 
-        expected.tryReserve("export");
+        expected.tryReserve("export", "a");
 
         assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
     void unexpected_replies_beyond_the_ceiling_are_dropped() {
-        List<ExpectedResponses.Reservation> burst =
-                Stream.generate(() -> expected.tryReserve("export")).limit(50).toList();
+        List<ExpectedResponses.Reservation> burst = Stream.generate(() -> expected.tryReserve("export", "a"))
+                .limit(50)
+                .toList();
 
         long kept = burst.stream().filter(call -> call.tryKeepReply(MEGABYTE)).count();
 
@@ -58,7 +72,7 @@ class ExpectedResponsesTest {
     }
 
     private void complete(int replyBytes) {
-        ExpectedResponses.Reservation call = expected.tryReserve("export");
+        ExpectedResponses.Reservation call = expected.tryReserve("export", "a");
         assertThat(call.tryKeepReply(replyBytes)).isTrue();
         call.release();
     }

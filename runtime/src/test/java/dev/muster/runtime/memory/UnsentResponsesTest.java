@@ -41,6 +41,18 @@ class UnsentResponsesTest {
     }
 
     @Test
+    void a_blocking_write_is_disconnected_only_when_it_stops_advancing() {
+        UnsentResponses.Charge reading = unsent.chargeBlockingWrite(40 * MIB, () -> disconnected.add("reading"));
+        unsent.chargeBlockingWrite(40 * MIB, () -> disconnected.add("stalled"));
+
+        nowNanos += UnsentResponses.GRACE_NANOS;
+        reading.onProgress();
+        unsent.reclaim();
+
+        assertThat(disconnected).containsExactly("stalled");
+    }
+
+    @Test
     void only_an_address_with_unread_responses_is_refused_and_only_until_they_are_released() throws Exception {
         UnsentResponses.Charge charge = charge("first", 40);
         assertThat(unsent.admits(CLIENT)).isFalse();

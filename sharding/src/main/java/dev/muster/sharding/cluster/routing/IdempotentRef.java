@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
 record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key)
         implements OnceRef<E> {
+    /** A call, its current attempt, its key and a small request. */
+    private static final int CALL_BYTES = 1 << 10;
+
     /** Long enough for the cluster to fail over from a crashed node. */
     private static final Duration MIN_DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -48,18 +52,24 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
             return ShardedRef.failBeforeSending(unserializable, activity);
         }
         long startNanos = gateway.asks().platform().nanoTime();
-        return new RetryingAsk<R>(
-                        gateway.asks(),
-                        timeout,
-                        remaining -> target.askAttempt(
-                                request,
-                                remaining,
-                                timeout.minusNanos(gateway.asks().platform().nanoTime() - startNanos)
-                                        .minus(remaining),
-                                sentKey,
-                                trace),
-                        activity)
-                .start();
+        RetryingAsk<R> call = new RetryingAsk<R>(
+                gateway.asks(),
+                timeout,
+                remaining -> target.askAttempt(
+                        request,
+                        remaining,
+                        timeout.minusNanos(gateway.asks().platform().nanoTime() - startNanos)
+                                .minus(remaining),
+                        sentKey,
+                        trace),
+                activity);
+        try {
+            // The attempts keep the request and its encoded form.
+            int bytes = CALL_BYTES + 2 * target.fixedBodyBytes();
+            return gateway.asks().startCharged(gateway, entity.id(), request.getClass(), bytes, call);
+        } catch (Overloaded noRoom) {
+            return ShardedRef.failBeforeSending(noRoom, activity);
+        }
     }
 
     @Override

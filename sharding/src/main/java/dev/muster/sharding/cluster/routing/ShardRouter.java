@@ -152,10 +152,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 region.recordDelivery(delivery.entityId(), shard);
                 activation = localHost.findOpenActivation(delivery.entityId(), cachedActivation);
                 admission = localHost.admit(delivery, activation);
-                if (mayOverdraw
-                        && admission != Admission.ACCEPTED
-                        && admission != Admission.ENTITY_FULL
-                        && region.asks().budget().mayOverdraw(delivery.estimatedBytes())) {
+                if (mayOverdraw && admission != Admission.ACCEPTED && localHost.mayOverdraw(delivery, activation)) {
                     admission = Admission.ACCEPTED;
                 }
                 if (admission == Admission.ACCEPTED) {

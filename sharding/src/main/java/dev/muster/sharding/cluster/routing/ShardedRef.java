@@ -207,6 +207,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 : this;
     }
 
+    int fixedBodyBytes() {
+        return fixedBody == null ? 0 : fixedBody.cbor().size();
+    }
+
     /**
      * Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity.
      *

@@ -467,7 +467,12 @@ public final class OutboundStream implements Runnable {
                 receiver.retryUnsupported(request.delivery());
                 return null;
             }
-            return new EncodedItem(item, StreamItemCodec.write(item, transport.protocols()));
+            return new EncodedItem(
+                    item,
+                    StreamItemCodec.write(
+                            item,
+                            transport.protocols(),
+                            () -> transport.handler().supportsBackPressure(destination.node())));
         } catch (UnserializableMessage unserializable) {
             unsent.remove(item);
             receiver.rejectUnserializable(item, String.valueOf(unserializable.getMessage()));

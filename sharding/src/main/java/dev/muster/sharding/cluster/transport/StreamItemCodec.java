@@ -19,6 +19,7 @@ import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +97,11 @@ public final class StreamItemCodec {
      * @throws UnserializableMessage if the item is a request that cannot be encoded
      */
     static Cbor write(StreamItem item, ProtocolRegistry protocols) {
+        return write(item, protocols, () -> false);
+    }
+
+    /** Like the above, for a receiver that may accept an empty fingerprint, which earlier releases do not. */
+    static Cbor write(StreamItem item, ProtocolRegistry protocols, BooleanSupplier acceptsEmptyFingerprint) {
         FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
         if (item instanceof StreamItem.Request request) {
             RequestDelivery delivery = request.delivery();
@@ -106,7 +112,7 @@ public final class StreamItemCodec {
                     .writeVarint(delivery.replyTo().correlationId());
             WireFields.write(delivery.encodeRequest(protocols), out);
             writeKey(delivery.key(), out);
-            writeOptionalFields(delivery, out);
+            writeOptionalFields(delivery, acceptsEmptyFingerprint, out);
         } else if (item instanceof StreamItem.Reply reply) {
             out.writeVarint(reply.correlationId());
             WireFields.write(reply.answer(), out);
@@ -163,15 +169,17 @@ public final class StreamItemCodec {
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
      * attempts. Earlier releases skip the fields they do not know.
      */
-    private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
+    private static void writeOptionalFields(
+            RequestDelivery delivery, BooleanSupplier acceptsEmptyFingerprint, FrameWriter out) {
         long remainingMillis = delivery.replyTo().remainingMillis();
         if (remainingMillis < 0) {
             writeTrace(delivery, out);
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
             RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
-            if (fingerprint != null) {
-                out.writeBytes(fingerprint.toBytes());
+            if (fingerprint != null
+                    || (delivery.key() instanceof IdempotencyKey && acceptsEmptyFingerprint.getAsBoolean())) {
+                out.writeBytes(fingerprint == null ? new byte[0] : fingerprint.toBytes());
                 if (delivery.replyTo() instanceof ExpiringAsk ask) {
                     out.writeVarint(ask.callerRemainingMillis());
                 }
@@ -327,7 +335,10 @@ public final class StreamItemCodec {
         String trace = readTrace(in, end);
         long timeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
         if (key instanceof IdempotencyKey idempotencyKey && in.hasMoreInSection(end)) {
-            key = idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(in.readBytes(MAX_FINGERPRINT_BYTES)));
+            byte[] fingerprint = in.readBytes(MAX_FINGERPRINT_BYTES);
+            key = fingerprint.length == 0
+                    ? key
+                    : idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(fingerprint));
         }
         long callerTimeoutMillis = timeoutMillis;
         if (key instanceof IdempotencyKey) {

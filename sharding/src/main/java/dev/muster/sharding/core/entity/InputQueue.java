@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * outlives a failed instance. An idle entity has none. Not thread safe.
  */
 final class InputQueue {
+    /** Leaves room for a few reads under any budget, which may overtake the blocked requests. */
+    private static final int MIN_BACKLOG_BYTES = 4 << 10;
+
     private final MailboxRunner mailbox;
     private final LocalEntities entities;
     private final Stash stash = new Stash();
@@ -52,6 +55,14 @@ final class InputQueue {
     /** Returns the estimated size of the requests. Thread safe; the result may be stale. */
     long bytes(boolean includesBacklog) {
         return stash.bytes() + (includesBacklog ? chargedBacklogBytes : 0);
+    }
+
+    /** Returns false if a new request would wait in the backlog and has no room there. Thread safe; may be stale. */
+    boolean hasRoomBehindBlocked(int bytes) {
+        long heldBytes = chargedBacklogBytes;
+        return heldBytes == 0
+                || heldBytes + bytes <= MIN_BACKLOG_BYTES
+                || entities.budget().hasRoom(MemoryUse.BLOCKED, bytes, heldBytes);
     }
 
     void updateBacklogCharge() {

@@ -111,10 +111,17 @@ abstract class MeteredMailbox extends MailboxRunner {
         if (waitingRequests >= entities.maxQueuedRequests()) {
             return Admission.ENTITY_FULL;
         }
+        MemoryBudget budget = entities.budget();
+        if (waiting != null && delivery.isFromCaller() && !waiting.hasRoomBehindBlocked(bytes)) {
+            return Admission.ENTITY_FULL;
+        }
         boolean mustCheck = heldBytes > SHORT_QUEUE_BYTES
                 || delivery.request() instanceof EncodedValue
                 || blocksOf(heldBytes + bytes) != blocksOf(heldBytes);
-        MemoryBudget budget = entities.budget();
+        // Requests can be admitted before the first of them blocks, so the backlogs also need a limit as a whole.
+        if (mustCheck && delivery.isFromCaller() && budget.usedBytes(MemoryUse.BLOCKED) > budget.limitBytes() / 4 * 3) {
+            return Admission.QUEUES_FULL;
+        }
         if (mustCheck && !budget.hasRoom(MemoryUse.QUEUED, bytes, heldBytes)) {
             return heldBytes > 0 && budget.room(MemoryUse.QUEUED) >= bytes
                     ? Admission.ENTITY_FULL
@@ -128,6 +135,15 @@ abstract class MeteredMailbox extends MailboxRunner {
         return !lateAsks.isOverloaded() || lateAsks.tryAdmit(delivery.expiringAsk(), waitingRequests, serviceTime)
                 ? Admission.ACCEPTED
                 : Admission.TOO_LATE;
+    }
+
+    /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
+    final boolean isBelowLargestShare() {
+        MessageNode top = peek();
+        InputQueue waiting = queue;
+        long heldBytes =
+                takenBytes + (top == null ? 0 : top.stackedBytes()) + (waiting == null ? 0 : waiting.bytes(true));
+        return heldBytes < entities.budget().limitBytes() / 8 * 3 && waitingRequests() < entities.maxQueuedRequests();
     }
 
     /** Thread safe; the result may be stale. */

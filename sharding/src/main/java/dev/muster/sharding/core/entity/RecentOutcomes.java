@@ -141,7 +141,7 @@ final class RecentOutcomes {
         entry.isResent = false;
         entities.scheduleOnce(
                 entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL, () -> {
-                    if (entry.queuedCopy.get() != null
+                    if ((entry.queuedCopy.get() != null && entry.equals(entries.get(entry.id)))
                             || (entry.isResent && (entry.isFinal || !entry.hasReachedSender))) {
                         scheduleRemoval(entry);
                     } else {

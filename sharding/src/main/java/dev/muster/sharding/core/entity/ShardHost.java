@@ -116,6 +116,12 @@ public final class ShardHost {
                 : admission;
     }
 
+    /** Returns whether a handler's tell that was not admitted may be queued anyway. */
+    public boolean mayOverdraw(RequestDelivery delivery, @Nullable Activation activation) {
+        return entities.budget().mayOverdraw(delivery.estimatedBytes())
+                && (activation == null || activation.isBelowLargestShare());
+    }
+
     private Admission admitActivation(RequestDelivery delivery) {
         MemoryBudget budget = entities.budget();
         if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES

@@ -4,11 +4,12 @@ import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges the callers' asks on this node, which keep their requests for a resend. No queue bounds them while their
  * replies are deferred. A large ask is charged at once. A small one is charged only when a sweep finds that it has
- * waited, so most asks cost nothing here.
+ * waited, so most asks cost nothing here. An idempotent request is charged once for all its attempts.
  *
  * <p>The asks of one class to one entity are a holder. The request that ends their wait is usually of another class, and
  * so still finds room. Thread safe.
@@ -16,8 +17,14 @@ import java.util.concurrent.ConcurrentHashMap;
 final class AskCharges {
     static final int MAX_SMALL_BYTES = 2 << 10;
 
+    /** Each request class can use this part of the budget for its holders' first asks, whatever the others hold. */
+    private static final int RESERVE_DIVISOR = 16;
+
+    private static final long MIN_RESERVE_BYTES = 1 << 20;
+
     private final MemoryBudget budget;
     private final Map<Holder, Long> bytesByHolder = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Long> bytesByClass = new ConcurrentHashMap<>();
 
     /** Whether a holder could have reached its share. */
     private volatile boolean isTight;
@@ -34,13 +41,20 @@ final class AskCharges {
 
     boolean hasRoom(Holder holder, int bytes) {
         long heldBytes = bytesByHolder.getOrDefault(holder, 0L);
-        return (heldBytes == 0 && bytes <= MAX_SMALL_BYTES) || budget.hasRoom(MemoryUse.PENDING_ASKS, bytes, heldBytes);
+        long reserveBytes = Math.max(MIN_RESERVE_BYTES, budget.limitBytes() / RESERVE_DIVISOR)
+                - bytesByClass.getOrDefault(holder.requestClass(), 0L);
+        return (heldBytes == 0 && bytes <= reserveBytes) || budget.hasRoom(MemoryUse.PENDING_ASKS, bytes, heldBytes);
     }
 
     /** A negative amount is a release. */
     void charge(Holder holder, long bytes) {
-        bytesByHolder.merge(holder, bytes, (held, more) -> held + more == 0 ? null : held + more);
+        bytesByHolder.merge(holder, bytes, AskCharges::sumOrNull);
+        bytesByClass.merge(holder.requestClass(), bytes, AskCharges::sumOrNull);
         budget.charge(MemoryUse.PENDING_ASKS, bytes);
+    }
+
+    private static @Nullable Long sumOrNull(long held, long more) {
+        return held + more == 0 ? null : held + more;
     }
 
     /** Is called by each sweep. */

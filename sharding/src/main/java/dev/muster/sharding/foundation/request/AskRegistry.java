@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -214,13 +216,27 @@ public final class AskRegistry implements Extension {
         return ask == null ? null : ask.takeBack();
     }
 
-    void refuseForLackOfMemory(PendingAsk<?> ask, RequestDelivery delivery) {
+    /**
+     * Starts an idempotent request if there is room to keep it, and charges for it until it has completed.
+     *
+     * @param bytes the estimated memory of the request
+     * @throws Overloaded if there is no room; nothing was started
+     */
+    public <R> CompletionStage<R> startCharged(
+            AskTarget target, String entityId, Class<?> requestClass, int bytes, RetryingAsk<R> call) {
+        AskCharges.Holder holder = new AskCharges.Holder(target, entityId, requestClass);
+        if (!charges.hasRoom(holder, bytes)) {
+            throw new Overloaded(recordRefusal(target.protocol().name() + " [" + entityId + "]"));
+        }
+        charges.charge(holder, bytes);
+        return call.start(() -> charges.charge(holder, -bytes));
+    }
+
+    /** Counts an ask that has no room, and returns the message for its caller. */
+    String recordRefusal(String entityLabel) {
         counters.overloads.increment();
         budget.recordRefusal(MemoryUse.PENDING_ASKS);
-        ask.fail(
-                ReplyStatus.OVERLOADED,
-                delivery.label()
-                        + ": the pending asks of this node hold their share of its memory budget; nothing was done");
+        return entityLabel + ": the pending asks of this node hold their share of its memory budget; nothing was done";
     }
 
     /** Fails the asks that were sent to a removed node, because no reply can arrive. */

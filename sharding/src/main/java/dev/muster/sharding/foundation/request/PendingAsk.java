@@ -194,10 +194,14 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
      * returns false if there is no room for it.
      */
     public boolean trySetDelivery(RequestDelivery sentDelivery) {
+        if (sentDelivery.key() != null) { // The call that makes this attempt has been charged.
+            delivery = sentDelivery;
+            return true;
+        }
         int bytes = sentDelivery.estimatedBytes();
         boolean isLarge = bytes > AskCharges.MAX_SMALL_BYTES;
         if ((isLarge || asks.charges().isTight()) && !asks.charges().hasRoom(holder(), bytes)) {
-            asks.refuseForLackOfMemory(this, sentDelivery);
+            fail(ReplyStatus.OVERLOADED, asks.recordRefusal(sentDelivery.label()));
             return false;
         }
         delivery = sentDelivery;
@@ -213,7 +217,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         if (chargedBytes == 0
                 && nowNanos - startNanos > MAX_UNCHARGED_NANOS
                 && waiting != null
-                && waiting.isFromCaller()) {
+                && waiting.key() == null) {
             charge(waiting);
         }
     }

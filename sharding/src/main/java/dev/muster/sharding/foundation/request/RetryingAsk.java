@@ -63,6 +63,17 @@ public final class RetryingAsk<R> {
         return result;
     }
 
+    /** Like {@link #start()}, and runs {@code whenDone} once the result has completed in any way. */
+    CompletionStage<R> start(Runnable whenDone) {
+        CompletionStage<R> unused = result.whenComplete((reply, failure) -> whenDone.run());
+        try {
+            return start();
+        } catch (RuntimeException | Error thrown) {
+            result.completeExceptionally(thrown);
+            throw thrown;
+        }
+    }
+
     private void startAttempt() {
         if (result.isDone()) { // The caller has canceled or completed it.
             return;
