@@ -7,8 +7,10 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.cluster.routing.EntityGateway;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -63,6 +65,10 @@ public final class GeneratedBudget {
 
     /** Checks that no running node holds a charge, and that an ample budget has refused nothing. */
     public void requireReleased(SimulatedCluster cluster) {
+        // A real node sweeps all the time. A simulated one does so only for asks that were sent, and not for those of a
+        // handler whose effects were discarded.
+        liveNodes(cluster).forEach(node -> asksOf(node).sweep());
+        cluster.scheduler().advance(Duration.ZERO);
         for (SimulatedNode node : liveNodes(cluster)) {
             MemoryBudget budget = budgetOf(node);
             if (budget.usedBytes() != 0
@@ -102,9 +108,11 @@ public final class GeneratedBudget {
     }
 
     private MemoryBudget budgetOf(SimulatedNode node) {
-        return budgets.computeIfAbsent(node, any -> {
-            EntityGateway gateway = Objects.requireNonNull(node.gateway(node.typeNameOf(anyEntityType)));
-            return gateway.asks().budget();
-        });
+        return budgets.computeIfAbsent(node, any -> asksOf(node).budget());
+    }
+
+    private AskRegistry asksOf(SimulatedNode node) {
+        EntityGateway gateway = Objects.requireNonNull(node.gateway(node.typeNameOf(anyEntityType)));
+        return gateway.asks();
     }
 }
