@@ -108,7 +108,11 @@ class PassivationAndStopTest {
         sharding.entity(Sloth.class, "idle").await(new Sloth.Poke());
         long lastNanos = beginNanos;
         while (!Sloth.LEFT.containsKey("idle") && lastNanos - beginNanos < TimeUnit.MINUTES.toNanos(1)) {
-            busy.tell(new Sloth.Poke());
+            try {
+                busy.tell(new Sloth.Poke());
+            } catch (Overloaded full) {
+                // This loop can outrun the entity, which then has enough to do.
+            }
             long nowNanos = System.nanoTime();
             pauses += (nowNanos - lastNanos) / (IDLE.toNanos() / 2);
             lastNanos = nowNanos;

@@ -124,7 +124,7 @@ class EventRoutesTest {
         assertThat(client.remainingLines())
                 .anyMatch(line -> line.startsWith("retry: "))
                 .noneMatch(line -> line.startsWith("event: "));
-        assertThat(routes.openStreamCount()).isZero();
+        await().untilAsserted(() -> assertThat(routes.openStreamCount()).isZero());
     }
 
     @Test

@@ -31,10 +31,10 @@ class SubscriptionsTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final List<Poll> polls = new ArrayList<>();
 
-    private final MemoryBudget budget = new MemoryBudget(1L << 30);
+    private MemoryBudget budget = new MemoryBudget(1L << 30);
 
     /** Has no ask registry, which only a failed poll needs. */
-    private final Subscriptions subscriptions = new Subscriptions(null, budget, () -> tasks::add, 1);
+    private Subscriptions subscriptions = new Subscriptions(null, budget, () -> tasks::add, 1);
 
     private record Poll(WatchKey key, CompletableFuture<Cbor> reply) {}
 
@@ -133,7 +133,7 @@ class SubscriptionsTest {
 
     @Test
     void one_source_cannot_take_all_the_room_for_subscriptions() {
-        leaveOnly(1 << 20);
+        useBudgetOf(1 << 20);
 
         while (subscribe("a").failures.isEmpty()) {
             assertThat(budget.usedBytes(MemoryUse.LIVE_UPDATES)).isLessThan(1 << 19);
@@ -146,7 +146,7 @@ class SubscriptionsTest {
 
     @Test
     void a_stalled_subscriber_without_room_reads_from_the_owner_again() {
-        leaveOnly(1 << 10);
+        useBudgetOf(1 << 10);
         Collector stalled = new Collector(2);
         feed("a").subscribe(stalled);
         answer(0, 0, 0);
@@ -164,8 +164,9 @@ class SubscriptionsTest {
         assertThat(budget.usedBytes(MemoryUse.LIVE_UPDATES)).isZero();
     }
 
-    private void leaveOnly(long bytes) {
-        budget.charge(MemoryUse.QUEUED, budget.limitBytes() - bytes);
+    private void useBudgetOf(long bytes) {
+        budget = new MemoryBudget(bytes);
+        subscriptions = new Subscriptions(null, budget, () -> tasks::add, 1);
     }
 
     private Collector subscribe(String id) {
