@@ -54,6 +54,10 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
 
     public abstract States states();
 
+    public Erasures erasures() {
+        throw new UnsupportedOperationException();
+    }
+
     /** Opens a reader for one task; the caller closes it. */
     public abstract StoreReader openReader();
 

@@ -40,8 +40,10 @@ public final class PostgresqlSchema {
      * @param importedFrom the identity of the SQLite store that was copied into this one, or null
      * @param importedTo the last position of that store's event log; the positions up to it are the same here
      * @param isImporting whether that copy is still incomplete
+     * @param schemaVersion the last script that was applied
      */
-    public record StoreRow(String identity, @Nullable String importedFrom, long importedTo, boolean isImporting) {}
+    public record StoreRow(
+            String identity, @Nullable String importedFrom, long importedTo, boolean isImporting, int schemaVersion) {}
 
     private PostgresqlSchema() {}
 
@@ -52,6 +54,21 @@ public final class PostgresqlSchema {
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
+    }
+
+    /** Returns the script that upgrades a schema to version 2. */
+    public static String upgradeScript(String schema) {
+        StringBuilder all = new StringBuilder();
+        for (String part : "0-start 1-server 2-writes 3-log 4-erasure 9-finish".split(" ", -1)) {
+            try (InputStream script = Objects.requireNonNull(PostgresqlSchema.class.getResourceAsStream(
+                    "/dev/muster/persistence/postgresql/v2/" + part + ".sql"))) {
+                all.append(new String(script.readAllBytes(), StandardCharsets.UTF_8))
+                        .append('\n');
+            } catch (IOException unreadable) {
+                throw new UncheckedIOException(unreadable);
+            }
+        }
+        return qualify(all.toString(), schema);
     }
 
     /** Adapts SQL that was written for the default schema, {@code muster}, to another one. */
@@ -94,6 +111,7 @@ public final class PostgresqlSchema {
             statement.execute("SET LOCAL lock_timeout = '5s'; SELECT pg_advisory_xact_lock(" + CREATION_LOCK + ")");
             if (!exists(connection, schema)) {
                 statement.execute(script(schema));
+                statement.execute(upgradeScript(schema));
             }
             connection.commit();
         } catch (SQLException failed) {
@@ -114,7 +132,7 @@ public final class PostgresqlSchema {
 
     private static StoreRow readStoreRow(Connection connection, String schema) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(qualify(
-                        "SELECT version, identity, imported_from, imported_to, is_importing FROM muster.store",
+                        "SELECT version, identity, imported_from, imported_to, is_importing, CASE WHEN to_regprocedure('muster.schema_version()') IS NULL THEN 1 ELSE 2 END FROM muster.store",
                         schema));
                 ResultSet row = query.executeQuery()) {
             if (!row.next()) {
@@ -126,7 +144,7 @@ public final class PostgresqlSchema {
                         + ", but this release supports only " + VERSION
                         + "; run the release that wrote it or a later one");
             }
-            return new StoreRow(row.getString(2), row.getString(3), row.getLong(4), row.getBoolean(5));
+            return new StoreRow(row.getString(2), row.getString(3), row.getLong(4), row.getBoolean(5), row.getInt(6));
         }
     }
 

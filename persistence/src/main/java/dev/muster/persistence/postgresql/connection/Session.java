@@ -78,6 +78,11 @@ public final class Session {
         return database.storeRow();
     }
 
+    /** Returns whether the functions and tables of schema version 2 exist. */
+    public boolean isSchemaUpgraded() {
+        return storeRow().schemaVersion() >= 2;
+    }
+
     Connection connection() {
         return connection;
     }

@@ -1,0 +1,41 @@
+package dev.muster.persistence.reading;
+
+import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.SliceStripe;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * The event log of one of Muster's own stores, as consumers read it. It has the guarantees and the offsets of an
+ * {@link EventLog}, and two more kinds of items, which are told apart by their payload.
+ *
+ * <p>An event whose stored bytes cannot be deserialized has an {@link Undecodable} payload, so that it can be named and
+ * skipped. It does not fail the stream.
+ *
+ * <p>An erasure has the payload {@link Erasure#INSTANCE} and the sequence number at which the generation ended. It
+ * follows every delivered event of that generation and precedes every event of the next one, whether the reader was
+ * behind or up to date. Like an event, it may be delivered again. A reader that asks for erasures gets no gap for the
+ * events that an erasure has deleted. A reader that does not ask, including one of an earlier release, sees no
+ * difference from a log without erasures.
+ */
+public interface ConsumerLog extends EventLog {
+    /** The payload of an erasure. */
+    enum Erasure {
+        INSTANCE
+    }
+
+    /** The payload of an event that is damaged, or whose serializer has failed. */
+    record Undecodable(Throwable cause) {}
+
+    /** The items of an entity type whose slices are in both {@code slices} and {@code stripe}. */
+    record Selection(String entityType, Slices slices, SliceStripe stripe, boolean includesErasures) {}
+
+    /**
+     * Returns a live stream of the selected items. It fails with an {@link IllegalStateException} that names the remedy
+     * if erasures are selected and the store cannot record them.
+     */
+    Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after);
+}
