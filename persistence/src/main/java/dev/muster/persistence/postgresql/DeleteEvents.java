@@ -9,9 +9,9 @@ import java.util.List;
 
 /**
  * Deletes the events of many entities. The first statement marks them all as deleted, and each statement removes a
- * portion of their rows. The result is the number of rows that it removed.
+ * portion of their rows.
  */
-enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
+enum DeleteEvents implements Operation<DeleteEvents.Deletion, DeleteEvents.Portion> {
     INSTANCE;
 
     /** Limits how long a statement keeps the entities of its batch locked. */
@@ -20,21 +20,37 @@ enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
     /**
      * A request to delete the events up to a sequence number.
      *
-     * @param isMarked whether an earlier portion has succeeded, after which the fence no longer matters
+     * @param isMarked whether the events are marked already, in which case the fence does not matter
      */
-    record Deletion(String persistenceId, JournalFence fence, long toSequenceNr, boolean isMarked) {}
+    record Deletion(String persistenceId, JournalFence fence, long toSequenceNr, boolean isMarked) {
+        static Deletion ofMarkedEntries(String persistenceId, long key) {
+            return new Deletion(persistenceId, new JournalFence(key, 0, 0, 0), 0, true);
+        }
+    }
+
+    /**
+     * What one statement has done for a deletion.
+     *
+     * @param coversSnapshots whether an erasure removes the snapshots too, which it does not in schema version 1
+     */
+    record Portion(int removedRows, boolean coversSnapshots) {
+        boolean isLast() {
+            return removedRows < MAX_ROWS;
+        }
+    }
 
     @Override
-    public void execute(Session session, List<Request<Deletion, Integer>> batch) throws SQLException {
+    public void execute(Session session, List<Request<Deletion, Portion>> batch) throws SQLException {
+        boolean isUpgraded = session.isSchemaUpgraded();
         session.write(
                 "SELECT * FROM muster.delete_events(?, ?, ?, ?, ?, ?, ?)",
                 List.of(
                         Columns.longs(batch, deletion -> deletion.fence().key()),
                         Columns.longs(batch, deletion -> deletion.fence().owner()),
                         Columns.longs(batch, deletion -> deletion.fence().lastNr()),
-                        Columns.longs(batch, deletion -> deletion.isMarked() ? 0 : deletion.toSequenceNr()),
+                        Columns.longs(batch, Deletion::toSequenceNr),
                         MAX_ROWS),
-                row -> decide(Columns.requestOf(batch, row), row));
+                row -> decide(Columns.requestOf(batch, row), row, isUpgraded));
     }
 
     @Override
@@ -47,7 +63,8 @@ enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
         return "a deletion of events of [" + deletion.persistenceId() + "]";
     }
 
-    private static void decide(Request<Deletion, Integer> request, ResultSet row) throws SQLException {
+    private static void decide(Request<Deletion, Portion> request, ResultSet row, boolean isUpgraded)
+            throws SQLException {
         Deletion deletion = request.argument();
         JournalFence fence = deletion.fence();
         RuntimeException rejection = fence.findRejection(deletion.persistenceId(), JournalFence.read(fence.key(), row));
@@ -55,7 +72,8 @@ enum DeleteEvents implements Operation<DeleteEvents.Deletion, Integer> {
         if (rejection == null
                 || deletion.isMarked()
                 || (request.mayHaveBeenApplied() && row.getLong("deleted_to") >= deletion.toSequenceNr())) {
-            request.succeed(row.getInt("removed"));
+            // An earlier attempt may have run before the upgrade.
+            request.succeed(new Portion(row.getInt("removed"), isUpgraded && !request.mayHaveBeenApplied()));
         } else {
             request.fail(rejection);
         }

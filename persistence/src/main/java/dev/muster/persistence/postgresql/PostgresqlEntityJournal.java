@@ -2,6 +2,7 @@ package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.store.Journal.Contents;
 import dev.muster.persistence.FencedException;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
@@ -70,22 +71,27 @@ final class PostgresqlEntityJournal implements EntityJournal {
     @Override
     public CompletableFuture<?> deleteTo(long sequenceNr) {
         // An open bound would let a request that arrives late delete events that were stored after it.
-        return heldFence()
-                .thenCompose(held -> deleteInPortions(new DeleteEvents.Deletion(
-                        persistenceId, held, sequenceNr == Long.MAX_VALUE ? held.lastNr() : sequenceNr, false)));
+        return heldFence().thenCompose(held -> delete(held, sequenceNr == Long.MAX_VALUE ? held.lastNr() : sequenceNr));
     }
 
-    private CompletableFuture<Boolean> deleteInPortions(DeleteEvents.Deletion deletion) {
+    private CompletableFuture<Boolean> delete(JournalFence held, long toSequenceNr) {
+        boolean isErasure = toSequenceNr > held.lastNr() && JournalGenerations.isGenerationEnd(toSequenceNr);
+        PostgresqlErasures erasures = new PostgresqlErasures(context);
         return context.database()
                 .cleanup()
-                .submit(DeleteEvents.INSTANCE, deletion)
-                .thenCompose(removedRows -> {
-                    adopt(deletion.fence().withLastNr(deletion.toSequenceNr()));
-                    context.log().onEventsDeleted(removedRows);
-                    return removedRows < DeleteEvents.MAX_ROWS
+                .submit(DeleteEvents.INSTANCE, new DeleteEvents.Deletion(persistenceId, held, toSequenceNr, false))
+                .thenCompose(first -> {
+                    adopt(held.withLastNr(toSequenceNr));
+                    context.log().onEventsDeleted(first.removedRows());
+                    if (isErasure) {
+                        context.log().onEventsCommitted();
+                    }
+                    CompletableFuture<?> snapshots = isErasure && !first.coversSnapshots()
+                            ? erasures.removeSnapshots(persistenceId, toSequenceNr)
+                            : CompletableFuture.completedFuture(true);
+                    return snapshots.thenCompose(removed -> first.isLast()
                             ? CompletableFuture.completedFuture(true)
-                            : deleteInPortions(new DeleteEvents.Deletion(
-                                    persistenceId, deletion.fence(), deletion.toSequenceNr(), true));
+                            : erasures.removeMarkedEntries(persistenceId, held.key()));
                 });
     }
 

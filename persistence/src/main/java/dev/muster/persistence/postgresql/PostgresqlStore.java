@@ -9,6 +9,7 @@ import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
@@ -58,6 +59,11 @@ public final class PostgresqlStore extends DatabaseStore {
     @Override
     public States states() {
         return new PostgresqlStates(context.database());
+    }
+
+    @Override
+    public Erasures erasures() {
+        return new PostgresqlErasures(context);
     }
 
     @Override
