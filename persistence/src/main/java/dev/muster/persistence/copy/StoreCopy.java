@@ -78,6 +78,7 @@ final class StoreCopy {
             throw inUse();
         }
         source.requireIntact();
+        PostgresqlSchema.upgrade(target, settings.schema());
         execute("UPDATE muster.store SET is_importing = true WHERE imported_from IS NULL");
 
         lockTables();

@@ -24,16 +24,15 @@ final class PostgresqlSchemaInstaller {
     private static final int MAX_ROLE_BYTES = 63;
     private static final String PRIVILEGE_NOT_GRANTED = "01007";
 
-    private static final Pattern TABLE = Pattern.compile("(?m)^CREATE TABLE muster\\.(\\w+)");
-    private static final Pattern FUNCTION = Pattern.compile("(?m)^CREATE FUNCTION muster\\.(\\w+)");
+    private static final Pattern FUNCTION = Pattern.compile("(?m)^CREATE (?:OR REPLACE )?FUNCTION muster\\.(\\w+)");
     private static final Pattern IDENTITY_COLUMN =
             Pattern.compile("(?m)^CREATE TABLE muster\\.(\\w+)[^;]*?(\\w+) bigint GENERATED");
 
     private final String schema;
     private final @Nullable String role;
 
-    /** The names of tables, functions and sequences are taken from the script, so that they are listed only once. */
-    private final String defaultScript = PostgresqlSchema.script("muster");
+    /** The names of functions and sequences are taken from the script, so that they are listed only once. */
+    private final String defaultScript = PostgresqlSchema.completeScript("muster");
 
     /**
      * Creates an installer.
@@ -54,13 +53,13 @@ final class PostgresqlSchemaInstaller {
         this.role = role;
     }
 
-    /** Returns the statements for a database that does not have the tables yet. */
+    /** Returns the statements that create or upgrade the schema. */
     String script() {
-        return PostgresqlSchema.script(schema).strip() + (role == null ? "" : "\n\n" + grants(role));
+        return PostgresqlSchema.completeScript(schema).strip() + (role == null ? "" : "\n\n" + grants(role));
     }
 
     /**
-     * Creates the tables if they are missing, raises their sequences and grants the privileges. Each step can be
+     * Creates or upgrades the schema, raises its sequences and grants the privileges. Each step can be
      * repeated, also while nodes are running.
      *
      * @return a report for the operator
@@ -71,8 +70,9 @@ final class PostgresqlSchemaInstaller {
                 Statement statement = connection.createStatement()) {
             PostgresqlSchema.StoreRow store = PostgresqlSchema.open(connection, schema, true);
             List<String> report = new ArrayList<>();
-            report.add("The schema " + schema + " of " + settings.describe() + " has Muster's tables (format version "
-                    + PostgresqlSchema.VERSION + ", identity " + store.identity() + ").");
+            upgrade(connection, settings, report);
+            report.add("The schema " + schema + " of " + settings.describe() + " has Muster's tables (version "
+                    + PostgresqlSchema.LATEST_VERSION + ", identity " + store.identity() + ").");
             connection.setAutoCommit(false);
             if (role != null) {
                 grant(statement, role);
@@ -93,26 +93,42 @@ final class PostgresqlSchemaInstaller {
         }
     }
 
+    private void upgrade(Connection connection, PostgresqlSettings settings, List<String> report) throws SQLException {
+        if (PostgresqlSchema.isUpgraded(connection, schema)) {
+            return;
+        }
+        try {
+            PostgresqlSchema.upgrade(connection, schema).forEach(warning -> report.add("Warning: " + warning));
+            report.add("Upgraded the schema. Running nodes notice that within seconds.");
+        } catch (SQLException failed) {
+            throw new IllegalStateException(
+                    "Cannot upgrade " + settings + ", because " + PostgresqlSchema.describeUpgradeFailure(failed)
+                            + ". Nodes keep working; run this command again when the cause is gone.",
+                    failed);
+        }
+    }
+
     /** Names each object, because {@code ALL TABLES} would include a migration tool's history and any other table. */
     private String grants(String grantee) {
-        List<String> writable = names(TABLE);
-        writable.remove("muster.store");
+        List<String> writable = PostgresqlSchema.writableTables().stream()
+                .map(table -> "muster." + table)
+                .toList();
         return Stream.of(
                         "USAGE ON SCHEMA muster",
                         "SELECT ON muster.store",
                         "SELECT, INSERT, UPDATE, DELETE ON\n    " + String.join(",\n    ", writable),
-                        "EXECUTE ON FUNCTION\n    " + String.join(",\n    ", names(FUNCTION)))
+                        "EXECUTE ON FUNCTION\n    " + String.join(",\n    ", functions()))
                 .map(privileges -> "GRANT " + PostgresqlSchema.qualify(privileges, schema) + " TO \""
                         + grantee.replace("\"", "\"\"") + "\";")
                 .collect(Collectors.joining("\n"));
     }
 
-    private List<String> names(Pattern definition) {
-        return definition
-                .matcher(defaultScript)
+    private List<String> functions() {
+        return FUNCTION.matcher(defaultScript)
                 .results()
                 .map(match -> "muster." + match.group(1))
-                .collect(Collectors.toCollection(ArrayList::new));
+                .distinct()
+                .toList();
     }
 
     private void grant(Statement statement, String grantee) throws SQLException {

@@ -13,4 +13,9 @@
     <sqlFile path="V1__create_muster_store.sql" relativeToChangelogFile="true" encoding="UTF-8"
         splitStatements="false" stripComments="false"/>
   </changeSet>
+  <!-- This script does nothing if a node or the schema command has upgraded the schema already. -->
+  <changeSet id="2" author="muster" dbms="postgresql">
+    <sqlFile path="V2__harden_muster_store.sql" relativeToChangelogFile="true" encoding="UTF-8"
+        splitStatements="false" stripComments="false"/>
+  </changeSet>
 </databaseChangeLog>

@@ -52,6 +52,7 @@ public final class Database implements AutoCloseable {
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
 
+    private final SchemaUpgrader upgrader = new SchemaUpgrader(this);
     private final NodeThreads threads;
 
     /** Runs the scheduled tasks one at a time. */
@@ -159,6 +160,11 @@ public final class Database implements AutoCloseable {
         return settings;
     }
 
+    /** Returns whether the functions and tables of schema version 2 exist. It is false until the first connection. */
+    public boolean isSchemaUpgraded() {
+        return upgrader.isUpgraded();
+    }
+
     String closedMessage() {
         return "The store in " + settings.describe() + " is closed.";
     }
@@ -187,6 +193,7 @@ public final class Database implements AutoCloseable {
                         "the schema " + settings.schema()
                                 + " now holds another store than the one that this node started with; restore that one, or restart all nodes");
             }
+            upgrader.onConnected(connection);
             Session session = new Session(connection, this, counter);
             session.query("SELECT muster.check_writes(?, ?)", session.withAcknowledgedWrites(), row -> {});
             return session;

@@ -8,19 +8,25 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Creates and checks the schema that holds the store's tables and functions. */
+/** Creates, checks and upgrades the schema that holds the store's tables and functions. ADR 62 describes the versions. */
 public final class PostgresqlSchema {
-    /** The format version that this release reads and writes. */
-    public static final int VERSION = 1;
+    /** The format version in the {@code store} table. It changes only if earlier releases must be locked out. */
+    public static final int FORMAT_VERSION = 1;
 
-    /** The script that creates the schema, on the class path. */
-    public static final String SCRIPT = "/dev/muster/persistence/postgresql/V1__create_muster_store.sql";
+    /** The number of this release's last script. */
+    public static final int LATEST_VERSION = 2;
 
+    private static final String SCRIPTS = "/dev/muster/persistence/postgresql/";
+
+    private static final Pattern TABLE = Pattern.compile("(?m)^CREATE TABLE muster\\.(\\w+)");
     private static final Pattern SCHEMA_NAME = Pattern.compile("\\bmuster\\b");
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
@@ -31,7 +37,15 @@ public final class PostgresqlSchema {
             " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ? AND c.relkind = 'r'";
 
     private static final String SELECT_FORBIDDEN_TABLE = "SELECT min(c.relname::text)" + FROM_TABLES
-            + " AND c.relname IN ('entity', 'event', 'snapshot', 'state', 'pending', 'log', 'log_cursor', 'writer', 'detected_loss', 'cluster_record') AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE') AND has_table_privilege(c.oid, 'DELETE'))";
+            + " AND c.relname IN ('" + String.join("', '", writableTables())
+            + "') AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE') AND has_table_privilege(c.oid, 'DELETE'))";
+
+    private static final String FROM_FUNCTIONS =
+            " FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE n.nspname = ?";
+
+    /** Function bodies are text, so they keep the name that the schema had when they were created. */
+    private static final String SELECT_NAME_IN_FUNCTIONS = "SELECT min(substring(p.prosrc FROM '(\\w+)\"?\\.state\\M'))"
+            + FROM_FUNCTIONS + " AND p.proname = 'load_states'";
 
     /**
      * The row of the {@code store} table.
@@ -40,35 +54,38 @@ public final class PostgresqlSchema {
      * @param importedFrom the identity of the SQLite store that was copied into this one, or null
      * @param importedTo the last position of that store's event log; the positions up to it are the same here
      * @param isImporting whether that copy is still incomplete
-     * @param schemaVersion the last script that was applied
      */
-    public record StoreRow(
-            String identity, @Nullable String importedFrom, long importedTo, boolean isImporting, int schemaVersion) {}
+    public record StoreRow(String identity, @Nullable String importedFrom, long importedTo, boolean isImporting) {}
 
     private PostgresqlSchema() {}
 
-    /** Returns the script that creates the tables in a schema, whose name must be valid in the settings. */
+    /** Returns the script that creates version 1 of a schema, whose name must be valid in the settings. */
     public static String script(String schema) {
-        try (InputStream script = Objects.requireNonNull(PostgresqlSchema.class.getResourceAsStream(SCRIPT), SCRIPT)) {
-            return qualify(new String(script.readAllBytes(), StandardCharsets.UTF_8), schema);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
-        }
+        return qualify(read("V1__create_muster_store.sql"), schema);
     }
 
-    /** Returns the script that upgrades a schema to version 2. */
+    /** Returns the script that upgrades a schema from version 1. It does nothing if that has happened already. */
     public static String upgradeScript(String schema) {
-        StringBuilder all = new StringBuilder();
-        for (String part : "0-start 1-server 2-writes 3-log 4-erasure 9-finish".split(" ", -1)) {
-            try (InputStream script = Objects.requireNonNull(PostgresqlSchema.class.getResourceAsStream(
-                    "/dev/muster/persistence/postgresql/v2/" + part + ".sql"))) {
-                all.append(new String(script.readAllBytes(), StandardCharsets.UTF_8))
-                        .append('\n');
-            } catch (IOException unreadable) {
-                throw new UncheckedIOException(unreadable);
-            }
-        }
-        return qualify(all.toString(), schema);
+        return qualify(readUpgradeScript(), schema);
+    }
+
+    /** Returns a script that brings a schema to the latest version, whether it is missing, outdated or up to date. */
+    public static String completeScript(String schema) {
+        return qualify("""
+                -- Creates Muster's PostgreSQL store if it is missing, and upgrades it if it is outdated.
+                DO $create$ BEGIN IF to_regclass('muster.store') IS NULL THEN EXECUTE $version_1$
+
+                """, schema) + script(schema) + "\n$version_1$; END IF; END $create$;\n\n"
+                + upgradeScript(schema);
+    }
+
+    /** Returns the names of the latest version's tables, except {@code store}, which nodes only read. */
+    public static List<String> writableTables() {
+        return TABLE.matcher(completeScript("muster"))
+                .results()
+                .map(match -> match.group(1))
+                .filter(table -> !table.equals("store"))
+                .toList();
     }
 
     /** Adapts SQL that was written for the default schema, {@code muster}, to another one. */
@@ -96,7 +113,62 @@ public final class PostgresqlSchema {
                                     "GRANT USAGE ON SCHEMA muster TO <user>; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA muster TO <user>",
                                     schema));
         }
-        return readStoreRow(connection, schema);
+        StoreRow store = readStoreRow(connection, schema);
+        requireOriginalName(connection, schema);
+        return store;
+    }
+
+    /** Returns whether the schema has the latest version, or that of a later release. */
+    public static boolean isUpgraded(Connection connection, String schema) throws SQLException {
+        String sql = "SELECT min(p.proname::text)" + FROM_FUNCTIONS + " AND p.proname = 'schema_version'";
+        return queryText(connection, sql, schema) != null;
+    }
+
+    /**
+     * Upgrades a schema that {@link #open} has accepted, unless it is up to date. Nodes may be running, and several
+     * callers may do this at once. The connection must be in autocommit mode.
+     *
+     * @return the server's warnings, which an operator should see
+     * @throws SQLException if the upgrade failed; see {@link #describeUpgradeFailure}
+     */
+    public static List<String> upgrade(Connection connection, String schema) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(upgradeScript(schema));
+            List<String> warnings = new ArrayList<>();
+            for (SQLWarning warning = statement.getWarnings(); warning != null; warning = warning.getNextWarning()) {
+                if (SqlErrors.stateOf(warning).startsWith("01")) {
+                    warnings.add(warning.getMessage());
+                }
+            }
+            return warnings;
+        }
+    }
+
+    /** Returns the cause of a failed upgrade as a clause. */
+    public static String describeUpgradeFailure(SQLException failure) {
+        String reason = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+        if (SqlErrors.stateOf(failure).matches("55P03|40P01")) {
+            return "another transaction, such as that of pg_dump, keeps using its tables";
+        }
+        return SqlErrors.stateOf(failure).equals(INSUFFICIENT_PRIVILEGE)
+                ? "only the owner of the tables may upgrade it (" + reason + ")"
+                : "the upgrade failed (" + reason + ")";
+    }
+
+    /** Looks in the catalog, because a failed attempt would take locks and leave an error in the server's log. */
+    static boolean mayUpgrade(Connection connection, String schema) throws SQLException {
+        String sql = "SELECT min(c.relname::text)" + FROM_TABLES
+                + " AND c.relname = 'entity' AND pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE')";
+        return queryText(connection, sql, schema) != null;
+    }
+
+    private static void requireOriginalName(Connection connection, String schema) throws SQLException {
+        String original = queryText(connection, SELECT_NAME_IN_FUNCTIONS, schema);
+        if (original != null && !original.equals(schema)) {
+            throw SqlErrors.unsuitable("the schema " + schema + " was created as " + original
+                    + ", and its functions still read and write the tables under that name; rename it back to "
+                    + original + ", in another database if that name is taken");
+        }
     }
 
     /** Looks in the catalog, because even {@code IF NOT EXISTS} fails for a user who may not create tables. */
@@ -110,8 +182,7 @@ public final class PostgresqlSchema {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SET LOCAL lock_timeout = '5s'; SELECT pg_advisory_xact_lock(" + CREATION_LOCK + ")");
             if (!exists(connection, schema)) {
-                statement.execute(script(schema));
-                statement.execute(upgradeScript(schema));
+                statement.execute(script(schema) + upgradeScript(schema));
             }
             connection.commit();
         } catch (SQLException failed) {
@@ -132,19 +203,36 @@ public final class PostgresqlSchema {
 
     private static StoreRow readStoreRow(Connection connection, String schema) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(qualify(
-                        "SELECT version, identity, imported_from, imported_to, is_importing, CASE WHEN to_regprocedure('muster.schema_version()') IS NULL THEN 1 ELSE 2 END FROM muster.store",
+                        "SELECT version, identity, imported_from, imported_to, is_importing FROM muster.store",
                         schema));
                 ResultSet row = query.executeQuery()) {
             if (!row.next()) {
                 throw SqlErrors.unsuitable(
                         "the table " + schema + ".store is empty; restore the whole schema with its data");
             }
-            if (row.getInt(1) != VERSION) {
+            if (row.getInt(1) != FORMAT_VERSION) {
                 throw SqlErrors.unsuitable("the schema " + schema + " has format version " + row.getInt(1)
-                        + ", but this release supports only " + VERSION
+                        + ", but this release supports only " + FORMAT_VERSION
                         + "; run the release that wrote it or a later one");
             }
-            return new StoreRow(row.getString(2), row.getString(3), row.getLong(4), row.getBoolean(5), row.getInt(6));
+            return new StoreRow(row.getString(2), row.getString(3), row.getLong(4), row.getBoolean(5));
+        }
+    }
+
+    private static String readUpgradeScript() {
+        return String.join(
+                "\n",
+                List.of("0-start", "1-server", "2-writes", "3-log", "4-erasure", "9-finish").stream()
+                        .map(part -> read("v2/" + part + ".sql"))
+                        .toList());
+    }
+
+    private static String read(String name) {
+        try (InputStream script =
+                Objects.requireNonNull(PostgresqlSchema.class.getResourceAsStream(SCRIPTS + name), name)) {
+            return new String(script.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
         }
     }
 

@@ -80,7 +80,7 @@ public final class Session {
 
     /** Returns whether the functions and tables of schema version 2 exist. */
     public boolean isSchemaUpgraded() {
-        return storeRow().schemaVersion() >= 2;
+        return database.isSchemaUpgraded();
     }
 
     Connection connection() {

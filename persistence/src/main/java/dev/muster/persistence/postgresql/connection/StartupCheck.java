@@ -23,7 +23,7 @@ public final class StartupCheck {
     private StartupCheck() {}
 
     /**
-     * Connects, and creates the tables if they are missing and the settings allow it.
+     * Connects, and creates or upgrades the schema if the settings allow it. A failed upgrade is no obstacle.
      *
      * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
@@ -55,7 +55,18 @@ public final class StartupCheck {
                 insert.setLong(2, marker);
                 insert.execute();
             }
+            tryUpgrade(connection, settings);
             return new Result(store.identity(), Long.toString(marker));
+        }
+    }
+
+    private static void tryUpgrade(Connection connection, PostgresqlSettings settings) {
+        try {
+            if (!PostgresqlSchema.isUpgraded(connection, settings.schema())) {
+                SchemaUpgrader.tryUpgrade(connection, settings);
+            }
+        } catch (SQLException ignored) {
+            // The running node tries again, and logs what is in the way.
         }
     }
 
