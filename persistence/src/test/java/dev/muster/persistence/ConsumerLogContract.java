@@ -376,7 +376,9 @@ public abstract class ConsumerLogContract {
                 } catch (RuntimeException failed) {
                     throw new AssertionError("[" + wanted + "] did not arrive after " + seen, failed);
                 }
-                if (!seen.contains(describe(last))) {
+                // Some stores deliver bookkeeping entries, which consumers skip.
+                boolean isBookkeeping = !last.isGap() && last.event() == BOOKKEEPING;
+                if (!isBookkeeping && !seen.contains(describe(last))) {
                     seen.add(describe(last));
                 }
             }

@@ -2,8 +2,9 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -12,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.pekko.serialization.Serialization;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The SQL queries of the event log, which reads the events of all entities in commit order. An event gets its ordinal
@@ -32,11 +33,31 @@ final class EventLogQueries {
     private static final int MAX_SCANNED_ORDINALS = 20_000;
 
     /**
-     * Selects the events to read.
-     *
-     * @param idPrefix the prefix of their persistence ids, ending with {@code |}
+     * The rows of a range of ordinals. It omits the entries that an unfinished erasure has yet to remove. If {@code ?9}
+     * is true, it has the erasures in place of the tombstones of their generations.
      */
-    record EventFilter(String idPrefix, Slices slices, SliceStripe stripe) {}
+    private static final String SELECT_PAGE = """
+            SELECT ordinal, persistence_id, sequence_nr, timestamp, serializer_id, serializer_manifest, payload,
+                length(payload), last_sequence_nr
+            FROM event CROSS JOIN entity USING (entity)
+            WHERE %2$s
+                AND (payload IS NOT NULL OR adapter_manifest <> '%1$s' OR ?9 AND sequence_nr %% %3$d = 0)
+                AND (last_sequence_nr < %3$d OR payload IS NULL AND NOT ?9 OR NOT EXISTS (
+                    SELECT 1 FROM erasure WHERE erasure.entity = event.entity AND end_sequence_nr >= sequence_nr))
+            UNION ALL
+            SELECT ordinal, persistence_id, end_sequence_nr, timestamp, NULL, NULL, NULL, 0, last_sequence_nr
+            FROM erasure CROSS JOIN entity USING (entity)
+            WHERE ?9 AND %2$s
+            ORDER BY 1 LIMIT ?10""".formatted(Tombstones.SILENT, """
+            ordinal > ?1 AND ordinal <= ?2 AND slice BETWEEN ?3 AND ?4 AND slice % ?5 = ?6
+                AND substr(persistence_id, 1, ?7) = ?8""", JournalGenerations.SPAN);
+
+    /** Turns a stored payload into the one that is delivered. */
+    @FunctionalInterface
+    interface Decoder {
+        @Nullable
+        Object decode(SerializedValue payload);
+    }
 
     /** A page of events, which contains every matching event up to the log position {@code readTo}. */
     record LogPage(long readTo, List<EntityEvent<Object>> events) {}
@@ -72,38 +93,35 @@ final class EventLogQueries {
     }
 
     /** Returns the next page of matching events after an ordinal, in order. */
-    static LogPage readPageAfter(JournalConnection db, Serialization serialization, EventFilter filter, long ordinal)
+    static LogPage readPageAfter(JournalConnection db, Decoder decoder, Selection selection, long ordinal)
             throws SQLException {
         // Read the upper bound first, so that events committed between the two statements belong to the next page.
         long lastOrdinal = Math.min(highestOrdinal(db), ordinal + MAX_SCANNED_ORDINALS);
         String identity = db.storeIdentity();
         List<EntityEvent<Object>> events = new ArrayList<>();
+        String idPrefix = selection.entityType() + "|";
         try (ResultSet rows = db.query(
-                """
-                SELECT ordinal, persistence_id, sequence_nr, timestamp, serializer_id, serializer_manifest, payload,
-                    length(payload)
-                FROM event CROSS JOIN entity USING (entity)
-                WHERE ordinal > ? AND ordinal <= ? AND slice BETWEEN ? AND ? AND slice % ? = ?
-                    AND substr(persistence_id, 1, ?) = ? AND (payload IS NOT NULL OR adapter_manifest <> ?)
-                ORDER BY ordinal LIMIT ?""",
+                SELECT_PAGE,
                 ordinal,
                 lastOrdinal,
-                filter.slices().first(),
-                filter.slices().last(),
-                filter.stripe().count(),
-                filter.stripe().index(),
-                filter.idPrefix().length(),
-                filter.idPrefix(),
-                Tombstones.SILENT,
+                selection.slices().first(),
+                selection.slices().last(),
+                selection.stripe().count(),
+                selection.stripe().index(),
+                idPrefix.length(),
+                idPrefix,
+                selection.includesErasures(),
                 MAX_PAGE_EVENTS)) {
             long bytes = 0;
             while (rows.next()) {
+                SerializedValue payload = SerializedValue.fromColumns(rows, 5);
+                long erasedTo = payload.bytes() == null && selection.includesErasures() ? findErasedTo(db, rows) : 0;
                 events.add(new EntityEvent<>(
                         rows.getString(2),
-                        rows.getLong(3),
+                        erasedTo > 0 ? erasedTo : rows.getLong(3),
                         Instant.ofEpochMilli(rows.getLong(4)),
                         new SqliteOffset(rows.getLong(1), identity).toEventOffset(),
-                        SerializedValue.readAndDeserialize(serialization, rows, 5)));
+                        erasedTo > 0 ? ConsumerLog.Erasure.INSTANCE : decoder.decode(payload)));
                 bytes += rows.getLong(8);
                 if (events.size() == MAX_PAGE_EVENTS || bytes >= MAX_PAGE_BYTES) {
                     lastOrdinal = rows.getLong(1);
@@ -112,6 +130,19 @@ final class EventLogQueries {
             }
         }
         return new LogPage(lastOrdinal, List.copyOf(events));
+    }
+
+    /**
+     * Returns the end of the erased generation that a row without a payload stands for, or 0 if it is a gap. An earlier
+     * release leaves only tombstones: one at the generation's end, and another at its last event if they differ.
+     */
+    private static long findErasedTo(JournalConnection db, ResultSet row) throws SQLException {
+        long sequenceNr = row.getLong(3);
+        if (JournalGenerations.isGenerationEnd(sequenceNr)) {
+            return sequenceNr;
+        }
+        long end = (sequenceNr / JournalGenerations.SPAN + 1) * JournalGenerations.SPAN;
+        return row.getLong(9) >= end && EventTable.findDeletedTo(db, row.getString(2)) == end ? end : 0;
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.muster.persistence.FencedException;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedEvent;
 import dev.muster.persistence.store.SerializedValue;
@@ -128,15 +129,31 @@ final class EventTable {
     /**
      * Makes an entity's future events continue after a higher sequence number, by giving its last event that number.
      * The same transaction must delete that event. The event keeps its position in the event log, so a reader that has
-     * passed it sees no change. Does nothing for an entity without events.
+     * passed it sees no change. Does nothing for an entity that has never had an event.
+     *
+     * @return whether the number has changed
      */
-    static void advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
+    static boolean advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
             throws SQLException {
         ChainTail tail = checkFenceAndLocateLastEvent(db, persistenceId, heldFence);
-        if (tail.ordinal() > 0 && tail.sequenceNr() < sequenceNr) {
-            db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
-            db.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
+        if (tail.sequenceNr() == 0 || tail.sequenceNr() >= sequenceNr) {
+            return false;
         }
+        db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
+        db.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
+        return true;
+    }
+
+    /** Returns whether a deletion up to a sequence number erases the entity, after checking the writer's fence. */
+    static boolean isErasure(JournalConnection db, String persistenceId, EventFence heldFence, long toSequenceNr)
+            throws SQLException {
+        return JournalGenerations.isGenerationEnd(toSequenceNr)
+                && checkFenceAndLocateLastEvent(db, persistenceId, heldFence).sequenceNr() < toSequenceNr;
+    }
+
+    /** Returns the sequence number of the entity's newest tombstone, or 0. It passes over all undeleted events. */
+    static long findDeletedTo(JournalConnection db, String persistenceId) throws SQLException {
+        return db.queryLong(WITH_CHAIN + "SELECT sequence_nr FROM chain WHERE NOT is_kept", persistenceId, 0L, 0L);
     }
 
     /**
@@ -145,7 +162,31 @@ final class EventTable {
      */
     static DeletionPlan planDeletion(JournalConnection db, String persistenceId, long toSequenceNr)
             throws SQLException {
-        long lastEntry = findLastOrdinalUpTo(db, persistenceId, toSequenceNr);
+        return planUpTo(db, findLastOrdinalUpTo(db, persistenceId, toSequenceNr));
+    }
+
+    /** Returns the plan of the entity's latest deletion, whose tombstones exist. Changes nothing. */
+    static DeletionPlan planRemoval(JournalConnection db, String persistenceId) throws SQLException {
+        return planUpTo(
+                db, db.queryLong(WITH_CHAIN + "SELECT ordinal FROM chain WHERE NOT is_kept", persistenceId, 0L, 0L));
+    }
+
+    /** Returns whether the tombstones of a deletion point to rows that it has not removed. */
+    static boolean hasRowsToRemove(JournalConnection db, DeletionPlan plan) throws SQLException {
+        return db.queryLong(
+                        "SELECT count(*) FROM event WHERE ordinal IN (?1, ?2) AND previous NOT IN (0, ?2)",
+                        plan.lastEntry(),
+                        plan.lastEvent())
+                > 0;
+    }
+
+    /** Returns whether a later deletion has removed the last row of a plan. */
+    static boolean isSuperseded(JournalConnection db, DeletionPlan plan) throws SQLException {
+        return plan.lastEntry() > 0
+                && db.queryLong("SELECT count(*) FROM event WHERE ordinal = ?", plan.lastEntry()) == 0;
+    }
+
+    private static DeletionPlan planUpTo(JournalConnection db, long lastEntry) throws SQLException {
         long lastEvent = db.queryLong(
                 """
                 WITH RECURSIVE back (ordinal, previous, is_event) AS (
@@ -167,6 +208,11 @@ final class EventTable {
     static boolean deleteBatchAndCheckIfDone(
             JournalConnection db, String persistenceId, long heldEpoch, DeletionPlan plan) throws SQLException {
         checkFenceAndLocateLastEvent(db, persistenceId, new EventFence(heldEpoch, 0));
+        return removeBatchAndCheckIfDone(db, plan);
+    }
+
+    /** Like {@link #deleteBatchAndCheckIfDone}, without checking a fence. */
+    static boolean removeBatchAndCheckIfDone(JournalConnection db, DeletionPlan plan) throws SQLException {
         if (plan.lastEntry() != plan.lastEvent()) {
             db.update("UPDATE event SET adapter_manifest = ? WHERE ordinal = ?", Tombstones.SILENT, plan.lastEntry());
             boolean isTailRemoved = tombstoneRemoveBatchAndCheckIfDone(db, plan.lastEntry(), plan.lastEvent());

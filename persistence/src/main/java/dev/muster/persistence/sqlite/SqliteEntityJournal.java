@@ -73,7 +73,7 @@ final class SqliteEntityJournal implements EntityJournal {
     public CompletableFuture<?> deleteTo(long sequenceNr) {
         EventFence held = fence;
         return file.read(db -> EventTable.planDeletion(db, persistenceId, sequenceNr))
-                .thenCompose(plan -> deleteInBatchesOrFail(held, sequenceNr, plan));
+                .thenCompose(plan -> deleteInBatches(held, sequenceNr, plan));
     }
 
     private synchronized long onFenceAcquired(EventFence acquired) {
@@ -89,18 +89,29 @@ final class SqliteEntityJournal implements EntityJournal {
 
     /**
      * Deletes an event and all earlier ones. Each batch has its own transaction, so that other writers can run in
-     * between. Completes with true or fails.
+     * between. After its first batch, an erasure continues without the fence.
      */
-    private CompletableFuture<Boolean> deleteInBatchesOrFail(
+    private CompletableFuture<Boolean> deleteInBatches(
             EventFence held, long toSequenceNr, EventTable.DeletionPlan plan) {
+        record Batch(boolean isErasure, boolean isLast) {}
         return file.write(db -> {
+                    if (EventTable.isErasure(db, persistenceId, held, toSequenceNr)) {
+                        return new Batch(
+                                true, SqliteErasures.beginAndCheckIfDone(db, persistenceId, held, toSequenceNr, plan));
+                    }
                     if (toSequenceNr < Long.MAX_VALUE) {
                         EventTable.advanceSequenceNr(db, persistenceId, held, toSequenceNr);
                     }
-                    return EventTable.deleteBatchAndCheckIfDone(db, persistenceId, held.epoch(), plan);
+                    return new Batch(
+                            false, EventTable.deleteBatchAndCheckIfDone(db, persistenceId, held.epoch(), plan));
                 })
-                .thenCompose(isDone -> isDone
-                        ? CompletableFuture.completedFuture(true)
-                        : deleteInBatchesOrFail(held, toSequenceNr, plan));
+                .thenCompose(batch -> {
+                    if (batch.isLast()) {
+                        return CompletableFuture.completedFuture(true);
+                    }
+                    return batch.isErasure()
+                            ? new SqliteErasures(file).finish(persistenceId, toSequenceNr)
+                            : deleteInBatches(held, toSequenceNr, plan);
+                });
     }
 }

@@ -6,7 +6,9 @@ import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
-import dev.muster.persistence.sqlite.EventLogQueries.EventFilter;
+import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.sqlite.EventLogQueries.Decoder;
+import dev.muster.persistence.store.SerializedValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,12 +22,13 @@ import org.apache.pekko.japi.Pair;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The event log of the SQLite journal. Obtain it with {@link EventLog#of}. It reads events page by page in commit
  * order, and polls every 100 ms once it has caught up.
  */
-public final class SqliteEventLog implements EventLog {
+public final class SqliteEventLog implements ConsumerLog {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final Executor afterPollInterval;
@@ -55,23 +58,42 @@ public final class SqliteEventLog implements EventLog {
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> events(String entityType, Slices slices, EventOffset after) {
-        return events(new EventFilter(entityType + "|", slices, SliceStripe.ALL), after);
+        return read(new Selection(entityType, slices, SliceStripe.ALL, false), this::decode, after);
     }
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> stripe(String entityType, int stripe, int stripes, EventOffset after) {
-        return events(new EventFilter(entityType + "|", Slices.ALL, new SliceStripe(stripe, stripes)), after);
+        return read(
+                new Selection(entityType, Slices.ALL, new SliceStripe(stripe, stripes), false), this::decode, after);
     }
 
-    private Source<EntityEvent<Object>, NotUsed> events(EventFilter filter, EventOffset after) {
+    @Override
+    public Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after) {
+        return read(selection, this::decodeOrDescribeFailure, after);
+    }
+
+    private @Nullable Object decode(SerializedValue payload) {
+        return payload.deserialize(serialization);
+    }
+
+    private @Nullable Object decodeOrDescribeFailure(SerializedValue payload) {
+        try {
+            return decode(payload);
+        } catch (Exception | LinkageError failed) { // Pekko throws checked exceptions that it does not declare.
+            return new Undecodable(failed);
+        }
+    }
+
+    private Source<EntityEvent<Object>, NotUsed> read(Selection selection, Decoder decoder, EventOffset after) {
         return Source.lazyCompletionStage(() -> store.read(db -> EventLogQueries.resolveOrdinal(db, after)))
-                .flatMapConcat(start -> Source.unfoldAsync(start, afterOrdinal -> readNextPage(filter, afterOrdinal)))
+                .flatMapConcat(start ->
+                        Source.unfoldAsync(start, afterOrdinal -> readNextPage(selection, decoder, afterOrdinal)))
                 .mapConcat(events -> events);
     }
 
     private CompletionStage<Optional<Pair<Long, List<EntityEvent<Object>>>>> readNextPage(
-            EventFilter filter, long afterOrdinal) {
-        return store.read(db -> EventLogQueries.readPageAfter(db, serialization, filter, afterOrdinal))
+            Selection selection, Decoder decoder, long afterOrdinal) {
+        return store.read(db -> EventLogQueries.readPageAfter(db, decoder, selection, afterOrdinal))
                 .thenCompose(walSync::whenSynced)
                 .thenCompose(page -> page.readTo() > afterOrdinal
                         ? CompletableFuture.completedFuture(page)

@@ -108,7 +108,7 @@ final class SqliteSchema {
      * longer open. Rejects a file that belongs to another application or has a newer schema version.
      */
     static void createOrMigrate(JournalConnection db) throws SQLException {
-        if (readVersion(db) == VERSION) {
+        if (readVersion(db) == VERSION && ErasureTable.exists(db)) {
             return;
         }
         db.execute("BEGIN IMMEDIATE");
@@ -170,6 +170,8 @@ final class SqliteSchema {
         if (fromVersion < 3) {
             createEventTables(db, fromVersion);
         }
+        // Earlier releases ignore this table, so it needs no new version.
+        ErasureTable.createIfMissing(db);
         db.execute("PRAGMA user_version = " + VERSION);
     }
 

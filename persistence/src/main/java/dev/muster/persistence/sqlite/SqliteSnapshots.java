@@ -1,5 +1,7 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.persistence.reading.JournalGenerations;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;
 import java.sql.ResultSet;
@@ -16,6 +18,8 @@ import org.apache.pekko.serialization.Serialization;
 final class SqliteSnapshots implements Snapshots {
     private static final String MATCHES_CRITERIA =
             "persistence_id = ? AND sequence_nr BETWEEN ? AND ? AND timestamp BETWEEN ? AND ?";
+    private static final String OF_ENTITY_BELOW =
+            "persistence_id = ? AND sequence_nr < ? AND serializer_id = " + BookkeepingEntries.SERIALIZER_ID;
 
     private final OpenJournalFile file;
     private final Serialization serialization;
@@ -33,7 +37,16 @@ final class SqliteSnapshots implements Snapshots {
 
     @Override
     public CompletableFuture<?> save(SnapshotMetadata metadata, SerializedValue payload, SerializedValue userMetadata) {
-        return file.write(db -> db.update(
+        String journalId = JournalGenerations.journalOfSnapshot(metadata.persistenceId());
+        return file.write(db -> metadata.sequenceNr() < ErasureTable.findErasedTo(db, journalId)
+                ? 0
+                : insert(db, metadata, payload, userMetadata));
+    }
+
+    private static int insert(
+            JournalConnection db, SnapshotMetadata metadata, SerializedValue payload, SerializedValue userMetadata)
+            throws SQLException {
+        return db.update(
                 "INSERT OR REPLACE INTO snapshot VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
                 metadata.persistenceId(),
                 metadata.sequenceNr(),
@@ -43,7 +56,7 @@ final class SqliteSnapshots implements Snapshots {
                 payload.bytes(),
                 userMetadata.serializerId(),
                 userMetadata.manifest(),
-                userMetadata.bytes()));
+                userMetadata.bytes());
     }
 
     @Override
@@ -70,6 +83,29 @@ final class SqliteSnapshots implements Snapshots {
                         snapshotId,
                         otherId)
                 == 1;
+    }
+
+    /** Deletes a journal's snapshots below a sequence number, in both slots. */
+    static void deleteBelow(JournalConnection db, String persistenceId, long sequenceNr) throws SQLException {
+        for (String snapshotId : JournalGenerations.snapshotIdsOf(persistenceId)) {
+            db.update("DELETE FROM snapshot WHERE persistence_id = ? AND sequence_nr < ?", snapshotId, sequenceNr);
+        }
+    }
+
+    /** Like {@link #deleteBelow}, but keeps the snapshots of persistent actors that are not Muster entities. */
+    static void deleteOfEntityBelow(JournalConnection db, String persistenceId, long sequenceNr) throws SQLException {
+        for (String snapshotId : JournalGenerations.snapshotIdsOf(persistenceId)) {
+            db.update("DELETE FROM snapshot WHERE " + OF_ENTITY_BELOW, snapshotId, sequenceNr);
+        }
+    }
+
+    static boolean existOfEntityBelow(JournalConnection db, String persistenceId, long sequenceNr) throws SQLException {
+        for (String snapshotId : JournalGenerations.snapshotIdsOf(persistenceId)) {
+            if (db.queryLong("SELECT count(*) FROM snapshot WHERE " + OF_ENTITY_BELOW, snapshotId, sequenceNr) > 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static Object[] criteriaValues(String persistenceId, SnapshotSelectionCriteria criteria) {

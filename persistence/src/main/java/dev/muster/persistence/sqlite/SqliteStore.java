@@ -4,6 +4,7 @@ import dev.muster.membership.Witness;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
@@ -43,6 +44,11 @@ public final class SqliteStore extends DatabaseStore {
     @Override
     public States states() {
         return new SqliteStates(file);
+    }
+
+    @Override
+    public Erasures erasures() {
+        return new SqliteErasures(file);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.persistence.sqlite;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.ConsumerLog.Selection;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.SerializedValue;
@@ -120,8 +121,11 @@ public final class SqliteStoreReader extends StoreReader {
         long high = EventLogQueries.highestOrdinal(db);
         while (low < high) {
             long middle = low + (high - low + 1) / 2;
-            long storedAt = db.queryLong(
-                    "SELECT timestamp FROM event WHERE ordinal <= ? ORDER BY ordinal DESC LIMIT 1", middle);
+            long storedAt = Math.max(
+                    db.queryLong(
+                            "SELECT timestamp FROM event WHERE ordinal <= ? ORDER BY ordinal DESC LIMIT 1", middle),
+                    db.queryLong(
+                            "SELECT timestamp FROM erasure WHERE ordinal <= ? ORDER BY ordinal DESC LIMIT 1", middle));
             if (storedAt < millis) {
                 low = middle;
             } else {
@@ -133,12 +137,14 @@ public final class SqliteStoreReader extends StoreReader {
 
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
-        EventLogQueries.EventFilter filter =
-                new EventLogQueries.EventFilter(entityType + "|", Slices.ALL, SliceStripe.ALL);
+        Selection selection = new Selection(entityType, Slices.ALL, SliceStripe.ALL, false);
         return await(store.read(db -> {
             long end = EventLogQueries.highestOrdinal(db);
-            EventLogQueries.LogPage page =
-                    EventLogQueries.readPageAfter(db, serialization, filter, EventLogQueries.resolveOrdinal(db, after));
+            EventLogQueries.LogPage page = EventLogQueries.readPageAfter(
+                    db,
+                    payload -> payload.deserialize(serialization),
+                    selection,
+                    EventLogQueries.resolveOrdinal(db, after));
             EventOffset next = new EventLogQueries.SqliteOffset(page.readTo(), db.storeIdentity()).toEventOffset();
             return new EventPage(page.events(), next, page.readTo() < end);
         }));
