@@ -45,8 +45,11 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
     @Override
     public void execute(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
         Request<Write, Boolean> first = batch.get(0);
-        if (batch.size() == 1 && first.argument().entries().size() == 1 && !first.wasDeferred()) {
+        boolean isAlone = batch.size() == 1 && !first.wasDeferred();
+        if (isAlone && first.argument().entries().size() == 1) {
             appendSingleEntry(session, first);
+        } else if (isAlone && session.isSchemaUpgraded()) {
+            appendToOneEntity(session, first);
         } else {
             appendAll(session, batch);
         }
@@ -66,18 +69,28 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
         return "events of [" + write.persistenceId() + "]";
     }
 
-    /** Leaves a rejected write undecided, so that its next attempt finds the reason. */
     private static void appendSingleEntry(Session session, Request<Write, Boolean> request) throws SQLException {
         JournalFence fence = request.argument().fence();
         Entry entry = request.argument().entries().get(0);
         session.write(
                 "SELECT muster.append_event(?, ?, ?, ?, ?, ?, ?, ?)",
                 List.of(fence.key(), fence.owner(), fence.lastNr(), entry.sequenceNr(), entry.isEvent(), entry.body()),
-                row -> {
-                    if (row.getBoolean(1)) {
-                        request.succeed(true);
-                    }
-                });
+                Columns.succeedIfAccepted(request));
+    }
+
+    private static void appendToOneEntity(Session session, Request<Write, Boolean> request) throws SQLException {
+        JournalFence fence = request.argument().fence();
+        List<Entry> entries = request.argument().entries();
+        session.write(
+                "SELECT muster.append_event_list(?, ?, ?, ?, ?, ?, ?, ?)",
+                List.of(
+                        fence.key(),
+                        fence.owner(),
+                        fence.lastNr(),
+                        sequenceNrs(entries),
+                        areEvents(entries),
+                        bodies(entries)),
+                Columns.succeedIfAccepted(request));
     }
 
     private void appendAll(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
@@ -89,10 +102,6 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
             entries.addAll(batch.get(i).argument().entries());
             lasts[i] = entries.size();
         }
-        boolean[] areEvents = new boolean[entries.size()];
-        for (int i = 0; i < areEvents.length; i++) {
-            areEvents[i] = entries.get(i).isEvent();
-        }
         BitSet rejected = new BitSet();
         session.write(
                 "SELECT * FROM muster.append_events(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -102,9 +111,9 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
                         Columns.longs(batch, write -> write.fence().lastNr()),
                         firsts,
                         lasts,
-                        entries.stream().mapToLong(Entry::sequenceNr).toArray(),
-                        areEvents,
-                        entries.stream().map(Entry::body).toArray(byte[][]::new)),
+                        sequenceNrs(entries),
+                        areEvents(entries),
+                        bodies(entries)),
                 row -> {
                     rejected.set(row.getInt(1) - 1);
                     decideRejected(Columns.requestOf(batch, row), row);
@@ -112,6 +121,22 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
         for (int i = rejected.nextClearBit(0); i < batch.size(); i = rejected.nextClearBit(i + 1)) {
             batch.get(i).succeed(true);
         }
+    }
+
+    private static long[] sequenceNrs(List<Entry> entries) {
+        return entries.stream().mapToLong(Entry::sequenceNr).toArray();
+    }
+
+    private static boolean[] areEvents(List<Entry> entries) {
+        boolean[] areEvents = new boolean[entries.size()];
+        for (int i = 0; i < areEvents.length; i++) {
+            areEvents[i] = entries.get(i).isEvent();
+        }
+        return areEvents;
+    }
+
+    private static byte[][] bodies(List<Entry> entries) {
+        return entries.stream().map(Entry::body).toArray(byte[][]::new);
     }
 
     /** Leaves the write undecided if nothing explains the rejection, which means that the row was locked. */

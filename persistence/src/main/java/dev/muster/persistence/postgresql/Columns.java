@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.postgresql.connection.Request;
+import dev.muster.persistence.postgresql.connection.Session;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
@@ -32,6 +33,18 @@ final class Columns {
         byte[][] values = new byte[batch.size()][];
         Arrays.setAll(values, index -> field.apply(batch.get(index).argument()));
         return values;
+    }
+
+    /**
+     * Handles the result of a function that takes a single write. A rejected write stays undecided, so that its next
+     * attempt uses the function for batches, which returns the reason.
+     */
+    static Session.RowHandler succeedIfAccepted(Request<?, Boolean> request) {
+        return row -> {
+            if (row.getBoolean(1)) {
+                request.succeed(true);
+            }
+        };
     }
 
     /** Returns the request that a row belongs to. Its first column counts the requests from 1. */

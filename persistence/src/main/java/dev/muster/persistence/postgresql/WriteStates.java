@@ -28,6 +28,33 @@ enum WriteStates implements Operation<WriteStates.Write, Boolean> {
 
     @Override
     public void execute(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
+        Request<Write, Boolean> first = batch.get(0);
+        // A writer without an owner has not read the state, so its row may be missing.
+        if (batch.size() == 1
+                && !first.wasDeferred()
+                && first.argument().fence().owner() != 0
+                && session.isSchemaUpgraded()) {
+            writeOne(session, first);
+        } else {
+            writeAll(session, batch);
+        }
+    }
+
+    private static void writeOne(Session session, Request<Write, Boolean> request) throws SQLException {
+        Write write = request.argument();
+        session.write(
+                "SELECT muster.write_state(?, ?, ?, ?, ?, ?, ?, ?)",
+                List.of(
+                        write.id(),
+                        write.fence().owner(),
+                        write.revision(),
+                        write.writeId(),
+                        System.currentTimeMillis(),
+                        write.body()),
+                Columns.succeedIfAccepted(request));
+    }
+
+    private void writeAll(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
         BitSet rejected = new BitSet();
         session.write(
                 "SELECT * FROM muster.write_states(?, ?, ?, ?, ?, ?, ?, ?)",

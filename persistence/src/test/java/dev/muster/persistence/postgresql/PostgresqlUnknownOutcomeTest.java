@@ -123,7 +123,7 @@ class PostgresqlUnknownOutcomeTest {
     void a_repeated_state_does_not_replace_a_later_one(Fault fault) {
         StateFence fence = node.ownState(id);
 
-        CompletableFuture<?> write = proxy.inject(fault, "write_states", () -> node.writeState(id, fence, 1, "a"));
+        CompletableFuture<?> write = proxy.inject(fault, "write_state", () -> node.writeState(id, fence, 1, "a"));
         proxy.allowReconnect();
         get(write);
         get(node.writeState(id, fence, 2, "b"));
@@ -138,7 +138,7 @@ class PostgresqlUnknownOutcomeTest {
         StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
-                proxy.inject(Fault.LOST_RESPONSE, "write_states", () -> node.writeState(id, fence, 1, "a"));
+                proxy.inject(Fault.LOST_RESPONSE, "write_state", () -> node.writeState(id, fence, 1, "a"));
         Object recovered = rival.recoverState(id);
         proxy.allowReconnect();
         get(write);
@@ -152,7 +152,7 @@ class PostgresqlUnknownOutcomeTest {
         StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
-                proxy.inject(Fault.LOST_RESPONSE, "write_states", () -> node.writeState(id, fence, 1, "a"));
+                proxy.inject(Fault.LOST_RESPONSE, "write_state", () -> node.writeState(id, fence, 1, "a"));
         get(rival.writeState(id, rival.ownState(id), 2, "b"));
         proxy.allowReconnect();
 
@@ -165,7 +165,7 @@ class PostgresqlUnknownOutcomeTest {
         StateFence fence = node.ownState(id);
 
         CompletableFuture<?> write =
-                proxy.inject(Fault.LATE_REQUEST, "write_states", () -> node.writeState(id, fence, 1, "a"));
+                proxy.inject(Fault.LATE_REQUEST, "write_state", () -> node.writeState(id, fence, 1, "a"));
         get(rival.writeState(id, rival.ownState(id), 1, "b"));
         proxy.deliverLateRequest();
         proxy.allowReconnect();
