@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,7 +20,10 @@ final class BatchControl {
         void run() throws Exception;
     }
 
+    static final Duration FIRST_TIME_LIMIT = Duration.ofMinutes(5);
+
     private final BooleanSupplier shouldStop;
+    private final Duration timeLimit;
     private @Nullable EntityEvent<?> currentEvent;
     private @Nullable Thread callingThread;
     private @Nullable CompletableFuture<?> awaitedStage;
@@ -27,7 +31,17 @@ final class BatchControl {
     private @Nullable Runnable timeoutHook;
 
     BatchControl(BooleanSupplier shouldStop) {
+        this(shouldStop, FIRST_TIME_LIMIT);
+    }
+
+    BatchControl(BooleanSupplier shouldStop, Duration timeLimit) {
         this.shouldStop = shouldStop;
+        this.timeLimit = timeLimit;
+    }
+
+    /** Returns how long the share lets a call run before it aborts it. */
+    Duration timeLimit() {
+        return timeLimit;
     }
 
     /** Returns whether the batch must stop before its next event. */

@@ -471,7 +471,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             long currentAttempt = attempt;
             enterPhase(Phase.HANDLING);
             pipe(
-                    requireReader().handleBatch(),
+                    requireReader().handleBatch(STEP_TIMEOUT.delay(timeoutCount + 1)),
                     batchOutcome -> new Handled(
                             currentAttempt,
                             Optional.ofNullable(batchOutcome.newOffset()).map(EventOffset::text),

@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -29,10 +30,19 @@ final class ConsumerTables {
     record Row(String text, long number) {}
 
     private final Connection connection;
+    private final ShareClaims claims;
+    private final Duration timeLimit;
 
     /** The connection must have auto-commit disabled. */
-    ConsumerTables(Connection connection) {
+    ConsumerTables(Connection connection, ShareClaims claims, Duration timeLimit) {
         this.connection = connection;
+        this.claims = claims;
+        this.timeLimit = timeLimit;
+    }
+
+    /** Must precede a transaction's first write to the rows of a share. */
+    void claimShare(String key, int share) throws SQLException {
+        claims.claim(this, key, share, timeLimit);
     }
 
     Connection connection() {
@@ -102,6 +112,9 @@ final class ConsumerTables {
             requireSameConsumer(key, share.text());
         }
         endReadTransaction();
+        for (int share = 0; share < ShareId.SHARE_COUNT; share++) {
+            claimShare(key, share);
+        }
         update("DELETE FROM muster_consumer WHERE consumer = ?", key);
         update("DELETE FROM muster_consumed WHERE consumer = ?", key);
     }

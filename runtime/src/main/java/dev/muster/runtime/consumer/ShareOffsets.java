@@ -42,6 +42,7 @@ final class ShareOffsets {
             return stored;
         }
         tables.endReadTransaction();
+        tables.claimShare(consumerKey, share);
         insertRow(share, EventOffset.START.text());
         return EventOffset.START;
     }
@@ -72,6 +73,7 @@ final class ShareOffsets {
 
     /** Locks the share's row until the transaction ends, and throws unless it contains the expected offset. */
     void lockAndVerifyOffset(EventOffset expected) throws SQLException {
+        tables.claimShare(consumerKey, share);
         tables.update(
                 "UPDATE muster_consumer SET log_offset = log_offset WHERE consumer = ? AND share = ?",
                 consumerKey,

@@ -117,10 +117,10 @@ final class ShareReader<V> {
     }
 
     /** Handles the events that have been read. The stage never fails; a failure is reported in its outcome. */
-    CompletionStage<BatchOutcome> handleBatch() {
+    CompletionStage<BatchOutcome> handleBatch(Duration timeLimit) {
         ShareLayout currentLayout = layout;
         isDecoded = false;
-        control = new BatchControl(this::shouldStop);
+        control = new BatchControl(this::shouldStop, timeLimit);
         CompletionStage<BatchOutcome> outcome = CompletableFuture.completedFuture(control)
                 .thenComposeAsync(
                         batch -> currentLayout == null ? electLayout() : decodeAndHandle(currentLayout, batch),

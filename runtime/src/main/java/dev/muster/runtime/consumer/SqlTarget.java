@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
 
     private final Sql<V> sql;
     private final Executor executor;
+    private final ShareClaims claims;
 
     /** Thrown when one event of a batch fails and the transaction must be rolled back. */
     private static final class EventFailedException extends Exception {
@@ -71,6 +73,11 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     SqlTarget(Executor executor, Sql<V> sql) {
+        this(executor, sql, ShareClaims.TAKEOVER_AGE);
+    }
+
+    SqlTarget(Executor executor, Sql<V> sql, Duration takeoverAge) {
+        this.claims = new ShareClaims(takeoverAge);
         this.executor = executor;
         this.sql = sql;
     }
@@ -87,8 +94,9 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     @Override
     public CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset first, BatchControl control) {
         return runInTransactionAsync(control, tables -> {
-            new ShareOffsets(tables, tables.resolveConsumerKey(shareId.consumerKey()), shareId.index())
-                    .compareAndSetOffset(EventOffset.START, first);
+            String consumer = tables.resolveConsumerKey(shareId.consumerKey());
+            tables.claimShare(consumer, shareId.index());
+            new ShareOffsets(tables, consumer, shareId.index()).compareAndSetOffset(EventOffset.START, first);
             return first;
         });
     }
@@ -233,18 +241,18 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         }
     }
 
-    private static <T> T runAndCommit(Connection connection, BatchControl control, TransactionBody<T> body)
-            throws Exception {
+    private <T> T runAndCommit(Connection connection, BatchControl control, TransactionBody<T> body) throws Exception {
+        boolean wasAutoCommit = control.callInterruptibly(connection::getAutoCommit);
         control.runInterruptibly(() -> connection.setAutoCommit(false));
         T result;
         try {
-            result = body.run(new ConsumerTables(connection));
+            result = body.run(new ConsumerTables(connection, claims, control.timeLimit()));
             control.runInterruptibly(() -> commit(connection));
         } catch (Throwable failed) {
-            rollBack(connection, failed);
+            rollBack(connection, wasAutoCommit, failed);
             throw failed;
         }
-        connection.setAutoCommit(true);
+        connection.setAutoCommit(wasAutoCommit);
         return result;
     }
 
@@ -267,15 +275,20 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     /**
-     * Rolls back and restores auto-commit. Enabling auto-commit commits an open transaction, so it is skipped if the
-     * rollback fails.
+     * Rolls back and restores auto-commit. Enabling auto-commit commits an open transaction, so the connection is aborted
+     * instead if the rollback fails. A pool would otherwise hand out the transaction.
      */
-    private static void rollBack(Connection connection, Throwable originalFailure) {
+    private static void rollBack(Connection connection, boolean wasAutoCommit, Throwable originalFailure) {
         try {
             connection.rollback();
-            connection.setAutoCommit(true);
+            connection.setAutoCommit(wasAutoCommit);
         } catch (SQLException broken) {
             originalFailure.addSuppressed(broken);
+            try {
+                connection.abort(Runnable::run);
+            } catch (SQLException | RuntimeException unsupported) {
+                originalFailure.addSuppressed(unsupported);
+            }
         }
     }
 

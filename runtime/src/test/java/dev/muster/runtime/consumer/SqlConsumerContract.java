@@ -217,6 +217,43 @@ abstract class SqlConsumerContract {
     }
 
     @Test
+    void a_connection_is_returned_in_the_commit_mode_that_it_had() throws SQLException {
+        List<Boolean> changedModes = new ArrayList<>();
+        for (boolean isAutoCommit : List.of(true, false)) {
+            try (Connection pooled = connect()) {
+                pooled.setAutoCommit(isAutoCommit);
+                ConsumerTarget<Integer> target =
+                        new SqlTarget<>(NEW_THREAD, Sql.in(lending(pooled), (event, connection) -> {
+                            if (event.event() % 2 == 0) {
+                                throw new SQLException("even");
+                            }
+                        }));
+
+                handle(target, PART, events(isAutoCommit ? 1 : 3));
+                changedModes.add(pooled.getAutoCommit() != isAutoCommit);
+                handle(target, PART, events(isAutoCommit ? 2 : 4));
+                changedModes.add(pooled.getAutoCommit() != isAutoCommit);
+            }
+        }
+
+        assertThat(changedModes).containsOnly(false);
+    }
+
+    /** Returns a pool of one connection that resets nothing. */
+    DataSource lending(Connection pooled) {
+        Object lent = Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("close") ? null : method.invoke(pooled, arguments);
+                    } catch (InvocationTargetException thrown) {
+                        throw thrown.getCause();
+                    }
+                });
+        return (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> lent);
+    }
+
+    @Test
     void rows_of_earlier_releases_are_found_and_keep_their_keys() throws SQLException {
         execute("CREATE TABLE muster_consumer (consumer VARCHAR(210) NOT NULL, share INTEGER NOT NULL,"
                 + " log_offset VARCHAR(2000) NOT NULL, PRIMARY KEY (consumer, share))");
@@ -320,7 +357,7 @@ abstract class SqlConsumerContract {
         return new SqlTarget<>(NEW_THREAD, Sql.in(database(), writer));
     }
 
-    private DataSource database() {
+    DataSource database() {
         return (DataSource) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {DataSource.class},

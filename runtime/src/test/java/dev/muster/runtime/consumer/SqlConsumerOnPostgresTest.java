@@ -7,8 +7,12 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
@@ -57,6 +61,87 @@ class SqlConsumerOnPostgresTest {
         void loseTransaction(Connection connection) {
             assertThatThrownBy(() -> execute(connection, "INSERT INTO written VALUES (0), (0)"))
                     .isInstanceOf(SQLException.class);
+        }
+
+        @Test
+        void a_new_owner_ends_the_transaction_of_a_frozen_one() throws SQLException {
+            CompletableFuture<Void> thawed = new CompletableFuture<>();
+            CompletableFuture<BatchOutcome> frozen = freezeAfterInsert(thawed);
+
+            BatchOutcome taken = handle(impatientTarget(), PART, events(1, 2));
+            thawed.complete(null);
+
+            assertThat(taken.failure()).isNull();
+            assertThat(frozen.join().handledCount()).isZero();
+            assertThat(written()).containsExactly(1, 2);
+        }
+
+        @Test
+        void a_reset_ends_the_transaction_of_a_frozen_owner() throws SQLException {
+            CompletableFuture<Void> thawed = new CompletableFuture<>();
+            CompletableFuture<BatchOutcome> frozen = freezeAfterInsert(thawed);
+
+            impatientTarget().endRun(PART.consumerKey()).toCompletableFuture().join();
+            thawed.complete(null);
+
+            assertThat(frozen.join().handledCount()).isZero();
+            assertThat(written()).isEmpty();
+        }
+
+        @Test
+        void a_slow_writer_is_not_disturbed_by_other_shares() throws SQLException {
+            CompletableFuture<Void> finished = new CompletableFuture<>();
+            CompletableFuture<BatchOutcome> slow = freezeAfterInsert(finished);
+
+            handle(impatientTarget(), new ShareId("other|Order", PART.index()), events(2));
+            finished.complete(null);
+
+            assertThat(slow.join().failure()).isNull();
+            assertThat(written()).containsExactly(1, 2);
+        }
+
+        @Test
+        void the_idle_timeout_applies_to_the_transaction_only_and_is_never_raised() throws SQLException {
+            List<String> timeouts = new ArrayList<>();
+            try (Connection pooled = connect()) {
+                ConsumerTarget<Integer> target = new SqlTarget<>(
+                        NEW_THREAD,
+                        Sql.in(lending(pooled), (event, connection) -> timeouts.add(idleTimeout(connection))));
+
+                handle(target, PART, events(1));
+                timeouts.add(idleTimeout(pooled));
+                execute(pooled, "SET idle_in_transaction_session_timeout = '90s'");
+                handle(target, PART, events(2));
+            }
+
+            assertThat(timeouts).containsExactly("6min", "0", "90s");
+        }
+
+        private static String idleTimeout(Connection connection) throws SQLException {
+            try (Statement show = connection.createStatement();
+                    ResultSet row = show.executeQuery("SHOW idle_in_transaction_session_timeout")) {
+                row.next();
+                return row.getString(1);
+            }
+        }
+
+        private ConsumerTarget<Integer> impatientTarget() {
+            return new SqlTarget<>(NEW_THREAD, Sql.in(database(), SqlConsumerContract::insert), Duration.ZERO);
+        }
+
+        /** Returns once a transaction has written the first event. It stays open until {@code resumed} completes. */
+        private CompletableFuture<BatchOutcome> freezeAfterInsert(CompletableFuture<Void> resumed) {
+            CompletableFuture<Void> inserted = new CompletableFuture<>();
+            ConsumerTarget<Integer> target = target((event, connection) -> {
+                insert(event, connection);
+                inserted.complete(null);
+                resumed.join();
+            });
+            CompletableFuture<BatchOutcome> outcome = target.handleBatch(
+                            batch(PART, open(target, PART), events(1), unlimited()))
+                    .toCompletableFuture();
+            inserted.join();
+            return outcome;
         }
 
         @Test

@@ -1,0 +1,102 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.consumer.ConsumerTables.Row;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.slf4j.Logger;
+
+/**
+ * Limits how long a consumer's transaction on PostgreSQL keeps its locks if its node is frozen or gone. Thread safe.
+ *
+ * <p>Each transaction first claims its share with an advisory lock that ends with the transaction. A share has one
+ * owner, so a transaction that holds the claim for long while another waits is a former owner's, and the waiting one
+ * ends it. The claim also proves that the holder is Muster's and not an operator's. A short idle timeout would be
+ * simpler, but would also end the transactions of a slow writer on a healthy node. The timeout is therefore only the
+ * limit for a share that no other node takes over.
+ */
+final class ShareClaims {
+    static final Duration TAKEOVER_AGE = Duration.ofSeconds(10);
+
+    private static final Logger LOG = OneLineLogger.of(ShareClaims.class);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** Lets a running node abort a slow call itself, before the server does. */
+    private static final Duration IDLE_MARGIN = Duration.ofMinutes(1);
+
+    /** The table's id separates consumers of the same name in different schemas. */
+    private static final String LOCK_KEY = "hashtextextended(?, 'muster_consumer'::regclass::oid::bigint)";
+
+    /** Keeps a shorter timeout that the session already has. */
+    private static final String TRY_CLAIM = """
+        SELECT set_config('idle_in_transaction_session_timeout', least(?, nullif(1000 * extract(epoch FROM
+                current_setting('idle_in_transaction_session_timeout')::interval), 0))::bigint::text, true),
+            pg_try_advisory_xact_lock(%s)::int""".formatted(LOCK_KEY);
+
+    /** A commit that waits for a standby is left alone, because ending it would expose it before it is replicated. */
+    private static final String END_HOLDER = """
+        SELECT pg_terminate_backend(a.pid)::text, a.pid FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+        WHERE l.locktype = 'advisory' AND l.granted AND l.objsubid = 1 AND a.datname = current_database()
+            AND (l.classid::bigint << 32 | l.objid::bigint) = %s
+            AND a.xact_start < clock_timestamp() - make_interval(secs => ?)
+            AND a.wait_event IS DISTINCT FROM 'SyncRep'""".formatted(LOCK_KEY);
+
+    private final Duration takeoverAge;
+    private volatile boolean isUnsupported;
+
+    ShareClaims(Duration takeoverAge) {
+        this.takeoverAge = takeoverAge;
+    }
+
+    /**
+     * Waits until the current transaction holds the claim of a share. Call this before the transaction writes anything,
+     * because it may roll back. Does nothing on other databases.
+     */
+    void claim(ConsumerTables tables, String consumerKey, int share, Duration timeLimit) throws SQLException {
+        if (isUnsupported
+                || !tables.connection().getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+            return;
+        }
+        String name = share + ":" + consumerKey;
+        try {
+            while (tables.query(TRY_CLAIM, timeLimit.plus(IDLE_MARGIN).toMillis(), name)
+                            .get(0)
+                            .number()
+                    == 0) {
+                endFormerOwner(tables, name);
+                Thread.sleep(POLL_INTERVAL.toMillis());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new SQLException("interrupted while another transaction held the share", interrupted);
+        } catch (SQLException failed) {
+            if (!isMissingFeature(failed)) {
+                throw failed;
+            }
+            tables.connection().rollback();
+            isUnsupported = true;
+            LOG.warn(
+                    "The consumer [{}] cannot end the transactions of a frozen node; set idle_in_transaction_session_timeout for its role: {}",
+                    consumerKey,
+                    failed.getMessage());
+        }
+    }
+
+    private void endFormerOwner(ConsumerTables tables, String name) throws SQLException {
+        // A transaction otherwise keeps seeing the sessions as they were at its first look.
+        List<Row> unused = tables.query("SELECT pg_stat_clear_snapshot()::text, 0");
+        for (Row ended : tables.query(END_HOLDER, name, takeoverAge.toMillis() / 1000.0)) {
+            LOG.warn(
+                    "Ended the database session {}, in which a former owner held the consumer share [{}]",
+                    ended.number(),
+                    name);
+        }
+    }
+
+    /** Recognizes a revoked function, and a database that only has PostgreSQL's name and protocol. */
+    private static boolean isMissingFeature(SQLException failed) {
+        return ConsumerTables.hasSqlStateClass(failed, "0A")
+                || (ConsumerTables.hasSqlStateClass(failed, "42") && !ConsumerTables.hasSqlStateClass(failed, "42P01"));
+    }
+}
