@@ -49,6 +49,7 @@ public final class AdminRoutes {
         AdminStoreReads reads = new AdminStoreReads(node);
         EntityEndpoints entities = new EntityEndpoints(node, types, reads);
         MessageEndpoints messages = new MessageEndpoints(node, types);
+        ErasureEndpoints erasures = new ErasureEndpoints(node);
         JournalEndpoints journal = new JournalEndpoints(node);
         routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))
                 .get("/muster/status", jsonHandler(request -> cluster.queryStatus()))
@@ -62,6 +63,7 @@ public final class AdminRoutes {
                 .get("/muster/workflows/stuck", jsonHandler(cluster::queryStuckWorkflows))
                 .get("/muster/entity", jsonHandler(entities::inspectEntity))
                 .get("/muster/ids", jsonHandler(entities::listIds))
+                .get("/muster/erasures", jsonHandler(request -> erasures.listUnfinished()))
                 .get("/muster/events", jsonHandler(entities::listEvents))
                 .get("/muster/messages", jsonHandler(messages::queryOverdue))
                 .post("/muster/messages/retry", jsonHandler(messages::retry))

@@ -9,6 +9,7 @@ import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.shutdown.NodeShutdown;
+import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.sharding.Sharding;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,7 @@ public record NodeComponents(
         Crdts crdts,
         Sharding sharding,
         Consumers consumers,
+        ErasureJobs erasures,
         @Nullable Coordination coordination,
         TimelineRecorder recorder,
         Readiness readiness,

@@ -100,6 +100,10 @@ public final class NodeMetrics {
                 node.consumers().skipCountsByConsumer());
         addJournalMetrics(JournalMetrics.of(node.system()));
         addJournalSize();
+        add(
+                "muster_unfinished_erasures",
+                "Erasures that this node has tried and failed to finish.",
+                node.erasures().failedCount());
         addStoreFaults(StoreHealth.of(node.system()).faults());
         addReplicationMetrics(node.crdts().metrics());
         addSubscriptionMetrics(SubscriptionCounts.read(node.system()));

@@ -36,6 +36,7 @@ import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
@@ -266,6 +267,7 @@ public final class NodeStartup {
                 crdts,
                 sharding,
                 application.consumers(),
+                resources.add(new ErasureJobs(system)),
                 coordination,
                 recorder,
                 new Readiness(),
@@ -317,6 +319,9 @@ public final class NodeStartup {
         joinCluster(deadline);
         components.api().open();
         components.consumers().activateShares();
+        if (plan.needsJournal()) {
+            components.erasures().start();
+        }
         ApplicationStart.of(components.system()).onNodeStarted();
     }
 

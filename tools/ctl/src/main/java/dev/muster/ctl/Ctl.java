@@ -40,6 +40,7 @@ import picocli.CommandLine.ScopeType;
             EntityCommands.InspectEntityCommand.class,
             AskCommand.class,
             IdsCommand.class,
+            ErasuresCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,
             EntityCommands.LocksCommand.class,
