@@ -1,5 +1,7 @@
 package dev.muster.testkit;
 
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
@@ -16,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,11 +52,22 @@ record TestNodeFactory(
                 .data(Path.of(dataDirectory));
         if (postgresqlUrl != null) {
             node.postgresql(postgresqlUrl);
+        } else if (isSet("muster.persistence.postgresql.url") && !isSet("muster.store")) {
+            // A URL in the application's settings would otherwise lead the test to a real database.
+            node.settings(Map.of("muster.store", "sqlite"));
         }
         configureDiscovery(node);
         entities.forEach(type -> registerEntity(node, type));
         instantiate(setup).prepare(name, node);
         return pushMembershipEvents(node.start());
+    }
+
+    private static boolean isSet(String key) {
+        return System.getenv(key.replace('.', '_').toUpperCase(Locale.ROOT)) != null
+                || ConfigFactory.defaultOverrides()
+                        .withFallback(ConfigFactory.defaultApplication())
+                        .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true))
+                        .hasPath(key);
     }
 
     /**

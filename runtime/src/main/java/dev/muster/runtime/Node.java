@@ -595,8 +595,8 @@ public final class Node implements AutoCloseable {
         /**
          * Stores events and states in PostgreSQL 15 or later instead of SQLite, so that nodes on different machines can
          * share them. This requires the dependency {@code dev.muster:muster-postgresql}. The first node creates the
-         * tables in the schema {@code muster}. Also set by {@code muster.store = postgresql} and
-         * {@code muster.persistence.postgresql.url}.
+         * tables in the schema {@code muster}. Also set by {@code muster.persistence.postgresql.url}; a node that
+         * already has a SQLite store also needs {@code muster.store = postgresql}.
          *
          * <p>The credentials come from the URL's parameters, or from {@code muster.persistence.postgresql.user} and
          * {@code password}.

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
+import dev.muster.persistence.copy.CopyCommand;
+import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +30,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +77,42 @@ class PostgresqlNodeTest {
 
         try (Node node = shop().postgresql(dataSource).start()) {
             assertThat(add(node, 2)).isEqualTo(7);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_url_alone_selects_postgresql_once_the_sqlite_store_has_been_moved(@TempDir Path data) throws Exception {
+        String url = server.createDatabase();
+        try (Node node = shop().data(data).start()) {
+            add(node, 5);
+        }
+        Node.Builder withUrl = shop().data(data).settings(Map.of("muster.persistence.postgresql.url", url));
+        try (Node node = withUrl.start()) {
+            assertThat(node.settings().storage().store()).isEqualTo(NodeSettings.Storage.Store.SQLITE);
+            assertThat(add(node, 1)).isEqualTo(6);
+        }
+
+        CopyCommand.run(List.of("--data", data.toString(), "--to", url), Map.of());
+
+        try (Node node = withUrl.start()) {
+            assertThat(node.settings().storage().store()).isEqualTo(NodeSettings.Storage.Store.POSTGRESQL);
+            assertThat(add(node, 1)).isEqualTo(7);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_node_that_keeps_its_sqlite_store_cannot_join_nodes_that_follow_the_url(
+            @TempDir Path empty, @TempDir Path used) {
+        Map<String, Object> url = Map.of("muster.persistence.postgresql.url", server.createDatabase());
+        SqliteFile.check(used.resolve("journal.db"));
+
+        try (Node seed = shop().data(empty).settings(url).start()) {
+            Node.Builder other =
+                    shop().data(used).settings(url).seeds(seed.self().node().address());
+
+            assertThat(failureOf(other, server.password())).contains(used.toString(), "PostgreSQL at");
         }
     }
 

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.config.StoreSelection;
 import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.startup.StartupPlan;
@@ -29,11 +30,13 @@ final class PostgresqlDefaults {
         boolean needsUser;
         boolean needsPassword;
         try {
-            Config settings = ConfigFactory.parseMap(declarations.settings())
-                    .withFallback(StartupPlan.loadApplicationConfig())
+            Config configured =
+                    ConfigFactory.parseMap(declarations.settings()).withFallback(StartupPlan.loadApplicationConfig());
+            Config settings = configured
                     .withFallback(ConfigFactory.defaultReference())
                     .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
-            if (!read(settings, "muster.store").equalsIgnoreCase("postgresql")) {
+            String store = read(settings, "muster.store");
+            if (!store.equalsIgnoreCase("postgresql") && !StoreSelection.isSelectedByUrl(configured, settings)) {
                 return;
             }
             needsUrl = declarations.dataSource() == null

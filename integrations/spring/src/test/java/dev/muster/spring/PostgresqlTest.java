@@ -117,6 +117,27 @@ class PostgresqlTest {
 
     @Test
     @Tag("slow")
+    void the_nodes_own_url_selects_postgresql_and_the_node_starts_after_the_migrations() throws Exception {
+        String url = createDatabase();
+        Path script = Files.writeString(
+                directory.resolve("schema.sql"), "CREATE ROLE by_url LOGIN SUPERUSER PASSWORD 'own';");
+
+        try (var context = run(
+                application(Jdbc.class, EarlyNodeUser.class),
+                "--shop.jdbc",
+                "--spring.datasource.url=" + url,
+                "--muster.persistence.postgresql.url=" + withoutCredentials(url) + "?user=by_url&password=own",
+                "--spring.sql.init.mode=always",
+                "--spring.sql.init.schema-locations=" + script.toUri())) {
+            assertThat(sell(context)).isEqualTo(1);
+        }
+
+        assertThat(hasMusterSchema(url)).isTrue();
+        assertThat(directory.resolve("journal.db")).doesNotExist();
+    }
+
+    @Test
+    @Tag("slow")
     void a_url_from_a_customizer_gets_none_of_the_application_details() {
         String url = createDatabase();
         NodeCustomizer ownUrl = node -> node.postgresql(url);

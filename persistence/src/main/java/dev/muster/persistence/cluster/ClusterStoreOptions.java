@@ -5,6 +5,7 @@ import dev.muster.persistence.cassandra.ServerOptions;
 import dev.muster.persistence.command.PostgresqlOptions;
 import dev.muster.persistence.command.StoreOption;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.provider.SqliteProvider;
 import dev.muster.persistence.sqlite.DataOption;
 import java.nio.file.Path;
 import java.util.Map;
@@ -16,7 +17,7 @@ public final class ClusterStoreOptions {
     /** The help text for these options. */
     public static final String USAGE = """
               --store NAME             sqlite, postgresql or cassandra; default: the store that the other options belong
-                                       to, then $MUSTER_STORE, then sqlite
+                                       to, then the one that a node would use with these environment variables
               --data FOLDER            where the SQLite journal is, as muster.data of the nodes; default $MUSTER_DATA,
                                        or muster-data
             options for PostgreSQL:
@@ -49,7 +50,8 @@ public final class ClusterStoreOptions {
      * @throws IllegalArgumentException if the options contradict each other, or the store's driver is missing
      */
     public StoreOption.Kind select(ParseResult parsed) {
-        StoreOption.Kind kind = store.select(parsed, environment).orElse(StoreOption.Kind.SQLITE);
+        StoreOption.Kind kind = store.select(parsed, environment, () -> SqliteProvider.hasStore(data.journalPath()))
+                .orElse(StoreOption.Kind.SQLITE);
         kind.requireDriver();
         return kind;
     }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -63,23 +64,28 @@ public final class StoreOption {
 
     /**
      * Returns the store that {@code --store} names, or else the one that the other options belong to, or else that of
-     * {@code MUSTER_STORE}. Between the options of SQLite and Cassandra, the last one decides, and {@code --config}
+     * {@code MUSTER_STORE}, or else PostgreSQL if its URL is in the environment. Between the options of SQLite and Cassandra, the last one decides, and {@code --config}
      * counts as Cassandra's unless PostgreSQL is selected.
      *
+     * @param hasSqliteStore whether a SQLite store exists that a node would prefer to such a URL
      * @throws IllegalArgumentException if the store is unknown, or an option contradicts the choice
      */
-    public Optional<Kind> select(ParseResult parsed, Map<String, String> environment) {
+    public Optional<Kind> select(ParseResult parsed, Map<String, String> environment, BooleanSupplier hasSqliteStore) {
         List<String> given =
                 parsed.matchedOptions().stream().map(OptionSpec::longestName).toList();
         List<Kind> implied =
                 given.stream().flatMap(option -> Kind.owning(option).stream()).toList();
-        Optional<Kind> ofNodes = Kind.named(environment.getOrDefault("MUSTER_STORE", ""));
         if (!name.isEmpty()) {
             Kind named = Kind.named(name)
                     .orElseThrow(() -> CommandArguments.invalidArguments(
                             "--store " + name, "the stores are sqlite, cassandra and postgresql"));
             return Optional.of(requireOnlyOptionsOf(named, given));
         }
+        boolean hasUrl = !environment
+                .getOrDefault("MUSTER_PERSISTENCE_POSTGRESQL_URL", "")
+                .isBlank();
+        Optional<Kind> ofNodes = Kind.named(environment.getOrDefault("MUSTER_STORE", ""))
+                .or(() -> Optional.of(Kind.POSTGRESQL).filter(any -> hasUrl && !hasSqliteStore.getAsBoolean()));
         if (implied.contains(Kind.POSTGRESQL) || (implied.isEmpty() && ofNodes.equals(Optional.of(Kind.POSTGRESQL)))) {
             return Optional.of(requireOnlyOptionsOf(Kind.POSTGRESQL, given));
         }

@@ -18,7 +18,7 @@ final class StoreSchemaCommand {
             """
             usage: muster ctl schema --print | --apply [OPTIONS]
               --store NAME             postgresql or cassandra; default: the store that the other options belong to,
-                                       then postgresql if $MUSTER_STORE says so, then cassandra
+                                       then postgresql if the environment variables select it, then cassandra
             options for PostgreSQL:
               --grant ROLE             also grants an existing role the privileges that nodes need
               --no-transaction         with --print, omits BEGIN and COMMIT, for a migration tool that adds its own
@@ -57,7 +57,8 @@ final class StoreSchemaCommand {
         if (options.common.action().isEmpty()) {
             throw new IllegalArgumentException(USAGE);
         }
-        StoreOption.Kind store = options.store.select(parsed, environment).orElse(StoreOption.Kind.CASSANDRA);
+        StoreOption.Kind store =
+                options.store.select(parsed, environment, () -> false).orElse(StoreOption.Kind.CASSANDRA);
         if (store == StoreOption.Kind.SQLITE && parsed.hasMatchedOption("--store")) {
             throw new IllegalArgumentException("the SQLite store needs no schema command; nodes create its tables");
         }

@@ -8,6 +8,7 @@ import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteStore;
 import dev.muster.persistence.store.DatabaseStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,25 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Provides the store in an SQLite file, which the nodes of one machine share. */
 public final class SqliteProvider implements StoreProvider {
+    private static final String DRIVER = "org.sqlite.JDBC";
+
+    /**
+     * Returns whether a journal file exists and its data has not been moved to another store. In case of doubt it has
+     * not, so that {@link #check} reports the problem.
+     */
+    public static boolean hasStore(Path file) {
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        if (!Files.isDirectory(directory) || Files.notExists(file)) {
+            return false;
+        }
+        try {
+            Class.forName(DRIVER, false, SqliteProvider.class.getClassLoader());
+            return !SqliteFile.isRetired(file);
+        } catch (ClassNotFoundException missing) {
+            return true;
+        }
+    }
+
     @Override
     public String name() {
         return "sqlite";
@@ -23,7 +43,7 @@ public final class SqliteProvider implements StoreProvider {
 
     @Override
     public String driverClass() {
-        return "org.sqlite.JDBC";
+        return DRIVER;
     }
 
     /** Concurrent recoveries share a transaction. */

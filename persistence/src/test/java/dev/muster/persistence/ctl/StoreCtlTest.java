@@ -10,7 +10,9 @@ import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.postgresql.PostgresqlWitness;
 import dev.muster.persistence.postgresql.TestPostgresql;
 import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
+import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.postgresql.PostgresqlServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +48,22 @@ class StoreCtlTest {
         assertThat(run("schema", "--print", "--store", "postgresql", "--no-transaction"))
                 .startsWith("-- ")
                 .doesNotContain("COMMIT;");
+    }
+
+    @Test
+    void a_url_in_the_environment_selects_postgresql_unless_a_node_would_keep_its_sqlite_store() throws Exception {
+        apply("by_url");
+        Map<String, String> variables = Map.of(
+                "MUSTER_PERSISTENCE_POSTGRESQL_URL", TestPostgresql.sharedUrl(),
+                "MUSTER_PERSISTENCE_POSTGRESQL_SCHEMA", "by_url",
+                "MUSTER_DATA", folder.toString());
+        recordTwoMembers("by_url");
+
+        assertThat(run(variables, "cluster", "show", "shop")).contains("2 voting members");
+
+        SqliteFile.check(folder.resolve("journal.db"));
+        assertThatThrownBy(() -> run(variables, "cluster", "show", "shop")).hasMessageContaining("has no record");
+        assertThat(run(variables, "schema", "--print")).startsWith("BEGIN;");
     }
 
     @Test
@@ -104,6 +122,28 @@ class StoreCtlTest {
                 .isEqualTo(first)
                 .contains("has Muster's tables")
                 .doesNotContain("Raised");
+    }
+
+    @Test
+    void apply_upgrades_version_1() throws Exception {
+        execute(PostgresqlSchema.script("applied"));
+
+        assertThat(apply("applied")).contains("Upgraded the schema", "version 2");
+
+        assertThat(query("SELECT applied.schema_version()")).isEqualTo("2");
+    }
+
+    @Test
+    void the_printed_script_upgrades_version_1_and_can_be_repeated() throws Exception {
+        execute(PostgresqlSchema.script("scripted"));
+        String identity = query("SELECT identity FROM scripted.store");
+        String script = run("schema", "--print", "--schema", "scripted");
+
+        execute(script);
+        execute(script);
+
+        assertThat(query("SELECT scripted.schema_version()")).isEqualTo("2");
+        assertThat(query("SELECT identity FROM scripted.store")).isEqualTo(identity);
     }
 
     @Test

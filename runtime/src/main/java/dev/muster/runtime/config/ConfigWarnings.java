@@ -73,7 +73,7 @@ public final class ConfigWarnings {
      */
     public static List<String> forUnusedPostgresqlSettings(
             NodeSettings settings, Config merged, boolean hasDataSource) {
-        if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL) {
+        if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL || StoreSelection.isImplied(merged)) {
             return List.of();
         }
         List<String> given = new ArrayList<>();

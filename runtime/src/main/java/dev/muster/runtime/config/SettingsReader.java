@@ -107,7 +107,7 @@ public final class SettingsReader {
         Config configured = explicit.withFallback(variables.values());
         Config merged = configured.withFallback(defaultsFor(configured)).resolve();
         variables.warnings(merged).forEach(warnings);
-        return normalizeValues(merged);
+        return StoreSelection.followUrl(configured, normalizeValues(merged));
     }
 
     /** Returns the defaults, in which failure detection, downing and the join timeout follow {@code muster.profile}. */

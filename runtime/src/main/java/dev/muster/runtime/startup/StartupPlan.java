@@ -16,6 +16,7 @@ import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.config.PersistencePluginCheck;
 import dev.muster.runtime.config.SettingsReader;
+import dev.muster.runtime.config.StoreSelection;
 import dev.muster.runtime.join.DowningSettingValues;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.ProtocolExcerpt;
@@ -84,8 +85,10 @@ public record StartupPlan(
         try {
             ReferenceConfCheck.requireAllModules();
             Config application = loadApplicationConfig();
-            Config merged = SettingsReader.fromClassPath()
-                    .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv());
+            Config merged = StoreSelection.keepExistingStore(
+                    SettingsReader.fromClassPath()
+                            .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv()),
+                    LOG::warn);
             NodeSettings settings = SettingsReader.read(merged, tls);
             ProtocolTable protocol = ProtocolTable.of(types.all());
             Config config = NodeConfig.withTypes(

@@ -59,7 +59,10 @@ class SettingsReaderTest {
 
     @Test
     void postgresql_settings_cause_a_warning_only_with_another_store() {
-        Config unused = reader.merge(NAME, NOTHING, Map.of("MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:x"));
+        Config unused = reader.merge(
+                NAME,
+                NOTHING,
+                Map.of("MUSTER_STORE", "sqlite", "MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:x"));
         Config used = ConfigFactory.parseString("muster.store = postgresql").withFallback(unused);
 
         assertThat(ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(unused, null), unused, false))

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** The store in which the demo's nodes persist their entities. Closing it stops any server that was started for it. */
 interface DemoStore extends AutoCloseable {
-    /** The default store: a SQLite file that all nodes share. */
-    DemoStore FILE = List::of;
+    /** The default store: a SQLite file that all nodes share, even if the environment has the URL of a database. */
+    DemoStore FILE = () -> List.of("-Dmuster.store=sqlite");
 
     /** Returns the JVM flags that make a node use this store. */
     List<String> jvmFlags();
