@@ -26,24 +26,25 @@ final class LogMaintainer {
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** After this time a reader is woken anyway, so that canceled streams are dropped and failures reach the others. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+    static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     /** How many log entries each deleted event pays to have visited. About the inverse is the share of dead entries. */
     private static final int SWEPT_ENTRIES_PER_DELETION = 4;
 
     private static final int ENTRIES_PER_SWEEP = 2000;
 
-    private record Waiter(String entityType, long position, long sinceNanos, CompletableFuture<Boolean> wakeup) {}
+    private record Waiter(String entityType, long position, long sinceNanos, CompletableFuture<Long> wakeup) {}
 
     /** The result of a poll, with the last position of each type that was asked for. */
     record Progress(boolean hasBacklog, Map<String, Long> lastPositions) {}
 
     private final Database database;
+    private final LogStallDetector stalls;
     private final List<Waiter> waiters = new ArrayList<>();
     private final AtomicLong sweepCredit = new AtomicLong();
     private final AtomicBoolean isSweeping = new AtomicBoolean();
     private Map<String, Long> lastPositions = Map.of();
-    private volatile boolean hasUnpolledCommits;
+    private volatile boolean isPollUrgent;
     private boolean isPolling;
     private long lastPollNanos = System.nanoTime();
 
@@ -52,16 +53,25 @@ final class LogMaintainer {
 
     LogMaintainer(Database database) {
         this.database = database;
+        this.stalls = new LogStallDetector(database);
     }
 
     synchronized void start() {
         schedulePoll();
+        stalls.start();
     }
 
-    /** Completes when the log may have events of a type beyond a position. */
-    synchronized CompletableFuture<Boolean> whenBeyond(String entityType, long position) {
-        if (lastPositions.getOrDefault(entityType, 0L) > position) {
-            return CompletableFuture.completedFuture(true);
+    LogStallDetector stalls() {
+        return stalls;
+    }
+
+    /**
+     * Completes with the last position of a type, or 0 if that is unknown, when the log may have events beyond a
+     * position. It always waits for a poll, so that readers which arrive one after the other can share a query.
+     */
+    synchronized CompletableFuture<Long> whenBeyond(String entityType, long position) {
+        if (lastPositions.getOrDefault(entityType, Long.MAX_VALUE) > position) {
+            isPollUrgent = true;
         }
         Waiter waiter = new Waiter(entityType, position, System.nanoTime(), new CompletableFuture<>());
         waiters.add(waiter);
@@ -70,9 +80,9 @@ final class LogMaintainer {
     }
 
     void onEventsCommitted() {
-        if (!hasUnpolledCommits) {
+        if (!isPollUrgent) {
             synchronized (this) {
-                hasUnpolledCommits = true;
+                isPollUrgent = true;
                 schedulePoll();
             }
         }
@@ -104,7 +114,7 @@ final class LogMaintainer {
     }
 
     private void schedulePoll() {
-        Duration whileWaiting = hasUnpolledCommits ? MIN_POLL_INTERVAL : WAITING_POLL_INTERVAL;
+        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : WAITING_POLL_INTERVAL;
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 
@@ -124,15 +134,22 @@ final class LogMaintainer {
             }
             nextPollNanos = null;
             isPolling = true;
-            hasUnpolledCommits = false;
+            isPollUrgent = false;
             types = waiters.stream().map(Waiter::entityType).distinct().toList();
         }
-        CompletableFuture<?> unused = advance(types)
-                .whenComplete((progress, failure) ->
-                        onPolled(progress).forEach(waiter -> waiter.wakeup().complete(true)));
+        CompletableFuture<?> unused = advance(types).whenComplete((progress, failure) -> {
+            if (progress == null) {
+                stalls.onPollFailed(failure);
+            } else {
+                stalls.onPolled(progress.hasBacklog());
+            }
+            Map<String, Long> positions = progress == null ? Map.of() : progress.lastPositions();
+            onPolled(progress)
+                    .forEach(waiter -> waiter.wakeup().complete(positions.getOrDefault(waiter.entityType(), 0L)));
+        });
     }
 
-    /** Returns the readers to wake. The store's health reports why a poll has failed. */
+    /** Returns the readers to wake. */
     private synchronized List<Waiter> onPolled(@Nullable Progress progress) {
         isPolling = false;
         lastPollNanos = System.nanoTime();
@@ -144,7 +161,7 @@ final class LogMaintainer {
         waiters.clear();
         waiters.addAll(byIsDue.getOrDefault(false, List.of()));
         schedulePoll();
-        if (progress != null && progress.hasBacklog()) {
+        if (progress != null && progress.hasBacklog() && stalls.stalledFor().isZero()) {
             schedulePollAfter(MIN_POLL_INTERVAL);
         }
         return byIsDue.getOrDefault(true, List.of());

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * A place in the event log: after the entry {@code (key, sequenceNr)} of the row at {@code position}. Its text is these
  * numbers, the row's mark and the store's identity, as in {@code 4711.17.3.90210@<uuid>}.
  *
- * @param mark the random mark of the row, or 0 if it is unknown
+ * @param mark the mark of the row, which differs if the position was assigned again, or 0 if it is unknown
  */
 record LogOffset(long position, long key, long sequenceNr, long mark) {
     private static final Pattern OWN_FORMAT =

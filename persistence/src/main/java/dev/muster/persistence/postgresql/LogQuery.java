@@ -4,49 +4,40 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.postgresql.connection.SqlErrors;
+import dev.muster.persistence.reading.ConsumerLog.Selection;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads the event log of one entity type, or of some of its slices, page by page. */
-record LogQuery(StoreContext context, String entityType, Slices slices, SliceStripe stripe) {
+/**
+ * Reads one page of the event log for one or more readers that are at the same offset.
+ *
+ * @param selections at least one, all of the same entity type
+ */
+record LogQuery(Database database, List<Selection> selections, EventOffset after) {
     private static final int MAX_PAGE_EVENTS = 500;
 
     /** A page ends once its payloads reach this size. Each of a consumer's 16 shares holds pages of its own. */
     private static final long MAX_PAGE_BYTES = 512 << 10;
 
-    /**
-     * The events up to the place {@code end}.
-     *
-     * @param next the same place as an offset
-     */
-    record Page<E>(List<E> events, LogOffset end, EventOffset next) {}
+    private static final String READ = "SELECT * FROM muster.read_log_entries(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    private static final String READ_VERSION_1 =
+            "SELECT *, NULL::bigint AS erased_to FROM muster.read_log(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
-    private record Read(LogQuery query, EventOffset after) {}
-
-    /** Fails only the request if its offset is invalid, because that is no failure of the connection. */
-    private static final Operation<Read, Page<EntityEvent<byte[]>>> READ_PAGE = new Operation<>() {
+    private static final Operation<LogQuery, LogPage> READ_PAGE = new Operation<>() {
         @Override
-        public void execute(Session session, List<Request<Read, Page<EntityEvent<byte[]>>>> batch) throws SQLException {
-            Request<Read, Page<EntityEvent<byte[]>>> request = batch.get(0);
-            EventOffset after = request.argument().after();
-            try {
-                request.succeed(request.argument().query().query(session, LogOffset.parse(after, session.storeRow())));
-            } catch (IllegalArgumentException invalid) {
-                request.fail(invalid);
-            } catch (SQLException failed) {
-                if (!SqlErrors.UNKNOWN_OFFSET.equals(failed.getSQLState())) {
-                    throw failed;
-                }
-                request.fail(LogOffset.aheadOfStore(after));
-            }
+        public void execute(Session session, List<Request<LogQuery, LogPage>> batch) throws SQLException {
+            batch.get(0).argument().decide(session, batch.get(0));
         }
 
         @Override
@@ -55,62 +46,100 @@ record LogQuery(StoreContext context, String entityType, Slices slices, SliceStr
         }
     };
 
-    CompletableFuture<Page<EntityEvent<Object>>> readPageAfter(EventOffset after) {
-        return context.database()
-                .reads()
-                .submit(READ_PAGE, new Read(this, after))
-                .thenApplyAsync(
-                        page -> new Page<>(
-                                page.events().stream().map(this::deserialize).toList(), page.end(), page.next()),
-                        context.executor());
+    static boolean selects(Selection selection, int slice) {
+        return slice >= selection.slices().first()
+                && slice <= selection.slices().last()
+                && slice % selection.stripe().count() == selection.stripe().index();
     }
 
-    private Page<EntityEvent<byte[]>> query(Session session, LogOffset after) throws SQLException {
-        List<EntityEvent<byte[]>> events = new ArrayList<>();
-        List<LogOffset> places = session.list(
-                "SELECT * FROM muster.read_log(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                List.of(
-                        RowFormat.encodeId(entityType),
-                        after.position(),
-                        after.mark(),
-                        after.key(),
-                        after.sequenceNr(),
-                        slices.first(),
-                        slices.last(),
-                        stripe.count(),
-                        stripe.index(),
-                        MAX_PAGE_EVENTS,
-                        MAX_PAGE_BYTES),
-                row -> {
-                    byte[] id = row.getBytes("id");
-                    if (id == null) {
-                        return LogOffset.afterRow(row.getLong("log_position"), row.getLong("mark"));
-                    }
-                    LogOffset place = new LogOffset(
-                            row.getLong("log_position"), row.getLong("key"), row.getLong("nr"), row.getLong("mark"));
-                    events.add(new EntityEvent<>(
-                            new String(id, StandardCharsets.UTF_8),
-                            place.sequenceNr(),
-                            Instant.ofEpochMilli(row.getLong("stored_millis")),
-                            place.toEventOffset(session.storeRow()),
-                            row.getBytes("body")));
-                    return place;
-                });
-        LogOffset end =
-                places.isEmpty() ? LogOffset.afterRow(after.position(), after.mark()) : places.get(places.size() - 1);
-        return new Page<>(events, end, end.toEventOffset(session.storeRow()));
+    /** Completes on a connection's thread, with a page that may also have entries that no reader has selected. */
+    CompletableFuture<LogPage> submit() {
+        return database.reads().submit(READ_PAGE, this);
     }
 
-    private EntityEvent<Object> deserialize(EntityEvent<byte[]> stored) {
-        if (stored.isGap()) {
-            return stored.map(body -> body);
+    /** Fails only the request if the reader is at fault, because that is no failure of the connection. */
+    private void decide(Session session, Request<LogQuery, LogPage> request) throws SQLException {
+        if (includesErasures() && !session.isSchemaUpgraded()) {
+            request.fail(new IllegalStateException(database.settings().describe()
+                    + " cannot record erasures for consumers until its schema is upgraded. Run: "
+                    + "muster ctl schema --apply --database JDBC-URL --schema "
+                    + database.settings().schema()));
+            return;
         }
-        RowFormat.EventBody body = RowFormat.decodeEvent(stored.event());
-        return new EntityEvent<>(
-                stored.persistenceId(),
-                stored.sequenceNr(),
-                Instant.ofEpochMilli(body.timestampMillis()),
-                stored.offset(),
-                body.payload().deserialize(context.serialization()));
+        try {
+            request.succeed(query(session, LogOffset.parse(after, session.storeRow())));
+        } catch (IllegalArgumentException invalid) {
+            request.fail(invalid);
+        } catch (SQLException failed) {
+            if (!SqlErrors.UNKNOWN_OFFSET.equals(failed.getSQLState())) {
+                throw failed;
+            }
+            request.fail(LogOffset.aheadOfStore(after));
+        }
+    }
+
+    private LogPage query(Session session, LogOffset start) throws SQLException {
+        BitSet slices = selectedSlices();
+        SliceStripe stripe = commonStripe();
+        List<Object> arguments = new ArrayList<>(List.of(
+                RowFormat.encodeId(selections.get(0).entityType()),
+                start.position(),
+                start.mark(),
+                start.key(),
+                start.sequenceNr(),
+                slices.nextSetBit(0),
+                slices.length() - 1,
+                stripe.count(),
+                stripe.index(),
+                MAX_PAGE_EVENTS,
+                MAX_PAGE_BYTES));
+        boolean isUpgraded = session.isSchemaUpgraded();
+        if (isUpgraded) {
+            arguments.add(Arrays.copyOf(slices.toByteArray(), Slices.COUNT / Byte.SIZE));
+            arguments.add(includesErasures());
+        }
+
+        List<LogPage.Entry> entries = new ArrayList<>();
+        List<LogOffset> places = session.list(isUpgraded ? READ : READ_VERSION_1, arguments, row -> {
+            byte[] id = row.getBytes("id");
+            if (id == null) {
+                return LogOffset.afterRow(row.getLong("log_position"), row.getLong("mark"));
+            }
+            LogOffset place = new LogOffset(
+                    row.getLong("log_position"), row.getLong("key"), row.getLong("nr"), row.getLong("mark"));
+            EntityEvent<byte[]> stored = new EntityEvent<>(
+                    new String(id, StandardCharsets.UTF_8),
+                    place.sequenceNr(),
+                    Instant.ofEpochMilli(row.getLong("stored_millis")),
+                    place.toEventOffset(session.storeRow()),
+                    row.getBytes("body"));
+            entries.add(new LogPage.Entry(stored, row.getObject("erased_to", Long.class)));
+            return place;
+        });
+        LogOffset end =
+                places.isEmpty() ? LogOffset.afterRow(start.position(), start.mark()) : places.get(places.size() - 1);
+        return new LogPage(entries, end, end.toEventOffset(session.storeRow()));
+    }
+
+    private boolean includesErasures() {
+        return selections.stream().anyMatch(Selection::includesErasures);
+    }
+
+    private BitSet selectedSlices() {
+        BitSet slices = new BitSet(Slices.COUNT);
+        for (Selection selection : selections) {
+            for (int slice = 0; slice < Slices.COUNT; slice++) {
+                if (selects(selection, slice)) {
+                    slices.set(slice);
+                }
+            }
+        }
+        return slices;
+    }
+
+    /** Schema version 1 filters only by one range and one stripe, which must cover all selections. */
+    private SliceStripe commonStripe() {
+        SliceStripe first = selections.get(0).stripe();
+        return selections.stream().allMatch(other -> other.stripe().equals(first)) ? first : SliceStripe.ALL;
     }
 }

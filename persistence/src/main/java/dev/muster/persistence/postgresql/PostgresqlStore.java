@@ -35,6 +35,7 @@ public final class PostgresqlStore extends DatabaseStore {
                 database, new LogMaintainer(database), SerializationExtension.get(system), system.dispatcher());
         context.log().start();
         StoreHealth.of(system).watch(database::fault);
+        StoreHealth.of(system).watch(context.log().stalls()::fault);
     }
 
     /** Returns the PostgreSQL store of an actor system, and opens it on first use. */

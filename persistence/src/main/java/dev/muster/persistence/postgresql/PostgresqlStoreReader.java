@@ -4,12 +4,14 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.ConsumerLog.Selection;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -108,13 +110,14 @@ final class PostgresqlStoreReader extends StoreReader {
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
         long last = numberCommittedEvents(List.of(entityType)).lastPositions().getOrDefault(entityType, 0L);
-        LogQuery.Page<EntityEvent<Object>> page =
-                await(new LogQuery(context, entityType, Slices.ALL, SliceStripe.ALL).readPageAfter(after));
-        LogOffset end = page.end();
-        return new EventPage(
-                page.events(),
-                page.next(),
-                end.position() < last || !end.equals(LogOffset.afterRow(end.position(), end.mark())));
+        Selection selection = new Selection(entityType, Slices.ALL, SliceStripe.ALL, false);
+        LogPage page = await(new LogQuery(context.database(), List.of(selection), after).submit());
+        List<EntityEvent<Object>> events = await(CompletableFuture.supplyAsync(
+                () -> page.decode(selection, context.serialization()).stream()
+                        .map(PostgresqlEventLog::requireDecoded)
+                        .toList(),
+                context.executor()));
+        return new EventPage(events, page.next(), page.endsBefore(last));
     }
 
     private LogMaintainer.Progress numberCommittedEvents(List<String> entityTypes) {

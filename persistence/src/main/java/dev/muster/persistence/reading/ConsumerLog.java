@@ -5,6 +5,7 @@ import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
+import java.time.Duration;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -38,4 +39,12 @@ public interface ConsumerLog extends EventLog {
      * if erasures are selected and the store cannot record them.
      */
     Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after);
+
+    /**
+     * Returns for how long stored events have been kept from reaching any stream, or zero if the log is not stalled.
+     * Does not block.
+     */
+    default Duration stalledFor() {
+        return Duration.ZERO;
+    }
 }

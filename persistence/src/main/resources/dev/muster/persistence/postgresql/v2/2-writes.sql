@@ -119,6 +119,7 @@ DECLARE
     max_batches CONSTANT int := 5000;
     progress muster.log_progress := muster.read_log_progress();
     former_head CONSTANT bigint := muster.log_head();
+    log_mark CONSTANT bigint := muster.next_log_mark();
     next_settled bigint := progress.settled;
     writers text[];
     numbered int;
@@ -141,8 +142,9 @@ BEGIN
     ), placed AS (
         SELECT former_head + row_number() OVER (ORDER BY batch) AS position, * FROM taken
     ), events AS (
-        INSERT INTO muster.log (position, stored_at, type, keys, nrs, slices)
-        SELECT p.position, p.stored_at, p.type, p.keys, p.nrs, p.slices FROM placed p WHERE cardinality(p.keys) > 0
+        INSERT INTO muster.log (position, mark, stored_at, type, keys, nrs, slices)
+        SELECT p.position, log_mark, p.stored_at, p.type, p.keys, p.nrs, p.slices
+        FROM placed p WHERE cardinality(p.keys) > 0
     ), states AS (
         INSERT INTO muster.state_log (position, stored_at, revision, is_deleted, type, id)
         SELECT p.position, p.stored_at, abs(p.nrs[1]), p.nrs[1] < 0, muster.type_of(p.type), p.type

@@ -65,6 +65,8 @@ BEGIN
             IF held.type IS NOT NULL THEN
                 INSERT INTO muster.pending (type, keys, nrs, slices)
                 VALUES (held.type, ARRAY[held.key], ARRAY[-high], ARRAY[held.slice]);
+                INSERT INTO muster.announced_erasure VALUES (held.key, high)
+                ON CONFLICT (key) DO UPDATE SET erased_to = excluded.erased_to;
             END IF;
         END IF;
         WITH gone AS (
