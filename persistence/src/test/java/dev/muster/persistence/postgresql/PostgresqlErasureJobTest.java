@@ -42,8 +42,9 @@ class PostgresqlErasureJobTest {
     void an_interrupted_erasure_is_listed_and_finished_without_harming_the_next_generation() throws SQLException {
         node = new StoreClient(url, "timeout = 2s");
         EntityJournal journal = withEventsAndSnapshots("A|1", 2500);
-        try (Connection unused = begin(url, "SELECT FROM muster.event WHERE nr = 1500 FOR UPDATE")) {
+        try (Connection blocker = begin(url, "SELECT FROM muster.event WHERE nr = 1500 FOR UPDATE")) {
             failureOf(journal.deleteTo(END));
+            blocker.rollback();
         }
         get(node.append(node.own("A|1"), END + 1, "new"));
         Erasures erasures = node.store.erasures();
