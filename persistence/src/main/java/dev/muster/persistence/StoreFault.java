@@ -1,7 +1,7 @@
 package dev.muster.persistence;
 
 /**
- * A problem that prevents a store from accepting writes, as reported by {@link StoreHealth}.
+ * A problem that prevents a store from accepting writes or from advancing its event log, as reported by {@link StoreHealth}.
  *
  * @param kind the machine-readable category
  * @param sentence a description for operators, with the cause and the remedy
@@ -9,7 +9,7 @@ package dev.muster.persistence;
 public record StoreFault(Kind kind, String sentence) {
     /** The category of a fault. Every fault except {@link #DAMAGED} clears automatically once its cause is gone. */
     public enum Kind {
-        /** Another process holds the store's write lock and does not release it. */
+        /** Another process holds the store's write lock, or a lock on its event log, and does not release it. */
         LOCKED,
         /** The disk is full. */
         FULL,

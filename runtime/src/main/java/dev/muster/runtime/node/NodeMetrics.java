@@ -317,7 +317,7 @@ public final class NodeMetrics {
             present.put(kind.name().toLowerCase(Locale.ROOT), 0);
         }
         faults.forEach(fault -> present.put(fault.kind().name().toLowerCase(Locale.ROOT), 1));
-        add("muster_store_fault", "1 while the store rejects writes for this reason.", "kind", present);
+        add("muster_store_fault", "1 while the store has this fault.", "kind", present);
     }
 
     private void addReplicationMetrics(CrdtMetrics metrics) {
