@@ -159,6 +159,29 @@ class CopyCommandTest {
     }
 
     @Test
+    void an_erasure_keeps_its_position_in_the_log() throws SQLException {
+        ActorSystem sqlite = PluginFixture.start(SqliteConfig.on(file));
+        try {
+            new StoreWriter(SqliteStore.of(sqlite), "Cart|kept").erase();
+        } finally {
+            PluginFixture.stop(sqlite);
+        }
+
+        copy();
+
+        assertThat(count(
+                        url, schema + ".log, " + schema + ".store WHERE nrs = '{-1048576}' AND position = imported_to"))
+                .isOne();
+    }
+
+    @Test
+    void a_file_of_a_release_that_recorded_no_erasures_is_copied() throws SQLException {
+        execute("jdbc:sqlite:" + file, "DROP TABLE erasure");
+
+        assertThat(copy()).contains("verified it: 32 journal entries of 9 entities");
+    }
+
+    @Test
     void repeating_a_finished_copy_changes_nothing() throws SQLException {
         assertThat(copy()).contains("verified it: 32 journal entries of 9 entities");
         StartupCheck.run(settings());

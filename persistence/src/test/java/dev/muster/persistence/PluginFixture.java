@@ -7,7 +7,7 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
 
 /** Starts actor systems with the configuration that all plugin contract tests need. */
-final class PluginFixture {
+public final class PluginFixture {
     private static final Config SERIALIZATION = ConfigFactory.parseString("""
             pekko.actor.serializers.probe = "%s"
             pekko.actor.serialization-bindings { "%s" = probe }
@@ -27,11 +27,11 @@ final class PluginFixture {
 
     private PluginFixture() {}
 
-    static ActorSystem start(Config plugins) {
+    public static ActorSystem start(Config plugins) {
         return ActorSystem.create("muster", plugins.withFallback(SERIALIZATION).withFallback(ConfigFactory.load()));
     }
 
-    static void stop(ActorSystem system) {
+    public static void stop(ActorSystem system) {
         TestKit.shutdownActorSystem(
                 system,
                 scala.concurrent.duration.Duration.fromNanos(

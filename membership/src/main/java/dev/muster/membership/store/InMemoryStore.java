@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * operation has completed when it returns. Values are kept as they are passed, without serialization. Thread safe.
  */
 public final class InMemoryStore implements Store {
+    /** Must equal {@code JournalGenerations.SPAN} in the persistence module. */
+    private static final long GENERATION_SPAN = 1 << 20;
+
     private final InstantSource clock;
     private final Conflicts conflicts;
     private final Map<String, Data> byId = new HashMap<>();
@@ -54,6 +57,9 @@ public final class InMemoryStore implements Store {
         private long journalEpoch;
         private long highestSequenceNr;
         private long deletedTo;
+        /** Snapshots below this number belong to an erased generation. Set in both slots of an entity. */
+        private long erasedTo;
+
         private long stateEpoch;
         private long revision;
         private @Nullable Object state;
@@ -115,7 +121,11 @@ public final class InMemoryStore implements Store {
 
     @Override
     public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
-        return update(snapshot.id(), data -> data.snapshots.put(snapshot.sequenceNr(), snapshot));
+        return update(snapshot.id(), data -> {
+            if (snapshot.sequenceNr() >= data.erasedTo) {
+                data.snapshots.put(snapshot.sequenceNr(), snapshot);
+            }
+        });
     }
 
     @Override
@@ -146,6 +156,12 @@ public final class InMemoryStore implements Store {
     @Override
     public CompletableFuture<Long> readStateRevision(String persistenceId) {
         return query(persistenceId, Data::revision);
+    }
+
+    private void eraseSnapshots(String snapshotId, long endSequenceNr) {
+        Data data = dataOf(snapshotId);
+        data.erasedTo = endSequenceNr;
+        data.snapshots.headMap(endSequenceNr).clear();
     }
 
     private void checkFence(String persistenceId, long heldEpoch, long storedEpoch) {
@@ -230,6 +246,10 @@ public final class InMemoryStore implements Store {
         public CompletableFuture<?> deleteTo(long sequenceNr) {
             return update(persistenceId, data -> {
                 checkFence(persistenceId, heldEpoch, data.journalEpoch);
+                if (sequenceNr > data.highestSequenceNr && sequenceNr % GENERATION_SPAN == 0) {
+                    eraseSnapshots(persistenceId, sequenceNr);
+                    eraseSnapshots(persistenceId.replaceFirst("\\|", "#2|"), sequenceNr);
+                }
                 data.rows.headMap(sequenceNr, true).clear();
                 if (sequenceNr != Long.MAX_VALUE) {
                     data.highestSequenceNr = Math.max(data.highestSequenceNr, sequenceNr);

@@ -1,6 +1,7 @@
 package dev.muster.persistence.copy;
 
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
+import dev.muster.persistence.sqlite.ErasureTable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -52,6 +53,7 @@ final class TableCopier {
             statement.execute(
                     "CREATE TEMP TABLE deletion (entity INTEGER PRIMARY KEY, deleted_to, last_deleted_event)");
             statement.execute("CREATE TEMP TABLE target_key (entity INTEGER PRIMARY KEY, key)");
+            statement.execute(ErasureTable.CREATE_TABLE);
             statement.execute(TableMapping.FIND_DELETIONS);
             long entities = copy(TableMapping.ENTITY);
             fetchEntityKeys();

@@ -57,13 +57,18 @@ enum TableMapping {
 
     /**
      * Has one row for each event, at the position that the event had in SQLite, so that stored offsets stay exact. An
-     * entity's last deleted event has a row too, which readers report as a gap.
+     * entity's last deleted event has a row too, which readers report as a gap, and an erasure has one with the
+     * negated end of its generation.
      */
     LOG("log", "position, stored_at, type, keys, nrs, slices", """
             SELECT persistence_id, ordinal, timestamp, key, sequence_nr, slice, serializer_id, serializer_manifest
             FROM event CROSS JOIN entity USING (entity) CROSS JOIN temp.target_key USING (entity)
             LEFT JOIN temp.deletion USING (entity)
-            WHERE sequence_nr > coalesce(deleted_to, 0) OR sequence_nr = last_deleted_event ORDER BY ordinal""") {
+            WHERE sequence_nr > coalesce(deleted_to, 0) OR sequence_nr = last_deleted_event
+            UNION ALL
+            SELECT persistence_id, ordinal, timestamp, key, -end_sequence_nr, slice, NULL, NULL
+            FROM erasure CROSS JOIN entity USING (entity) CROSS JOIN temp.target_key USING (entity)
+            ORDER BY 2""") {
         @Override
         @Nullable
         BinaryRow convert(ResultSet row) throws SQLException {

@@ -45,7 +45,7 @@ final class InMemoryConnection implements Store {
             in-memory.state.class = "%s"
             """.formatted(Events.class.getName(), Snapshots.class.getName(), States.class.getName()));
 
-    private static final InMemoryStore STORE = new InMemoryStore(InstantSource.system(), new InMemoryStore.Conflicts() {
+    static final InMemoryStore.Conflicts CONFLICTS = new InMemoryStore.Conflicts() {
         @Override
         public RuntimeException fenced(String persistenceId, long heldEpoch, long storedEpoch) {
             return new FencedException(persistenceId, heldEpoch, storedEpoch);
@@ -55,7 +55,9 @@ final class InMemoryConnection implements Store {
         public RuntimeException wrongRevision(String persistenceId, long revision, long storedRevision) {
             return new RevisionConflictException(persistenceId, revision, storedRevision);
         }
-    });
+    };
+
+    private static final InMemoryStore STORE = new InMemoryStore(InstantSource.system(), CONFLICTS);
 
     private final ActorSystem system;
     private final Serialization serialization;

@@ -26,10 +26,13 @@ final class EventChainRepair {
                 PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""");
 
     /**
-     * Statements that remove events which a later deletion marker covers and events which were found twice, and then
-     * compute each remaining event's predecessor within its entity.
+     * Statements that remove events which an erasure or a later deletion marker covers and events which were found
+     * twice, and then compute each remaining event's predecessor within its entity.
      */
     private static final List<String> CLEAN_UP = List.of(
+            """
+            DELETE FROM event WHERE payload IS NOT NULL AND EXISTS (SELECT 1 FROM erasure
+                WHERE erasure.entity = event.entity AND end_sequence_nr >= sequence_nr)""",
             """
             CREATE TEMP TABLE deleted AS
             SELECT entity, max(ordinal) AS ordinal, max(iif(adapter_manifest = '%s', 0, ordinal)) AS gap_ordinal
@@ -90,6 +93,12 @@ final class EventChainRepair {
                 last_sequence_nr =
                     max(last_sequence_nr, coalesce((SELECT sequence_nr FROM tail WHERE tail.entity = entity.entity), 0))""", "UPDATE store SET ordinal = max(ordinal, coalesce((SELECT max(ordinal) FROM event), 0))");
 
+    /** Keeps an entity whose tombstones are lost from using the numbers of an erased generation again. */
+    private static final List<String> CONTINUE_AFTER_ERASURES =
+            List.of("""
+            UPDATE entity SET last_sequence_nr = max(last_sequence_nr,
+                coalesce((SELECT max(end_sequence_nr) FROM erasure WHERE erasure.entity = entity.entity), 0))""", "UPDATE store SET ordinal = max(ordinal, coalesce((SELECT max(ordinal) FROM erasure), 0))");
+
     private final Connection journal;
     private final Statement statement;
     private final RescueLosses losses;
@@ -108,18 +117,19 @@ final class EventChainRepair {
             repair.executeAll(CLEAN_UP);
             repair.reportLosses();
             repair.executeAll(RELINK);
+            repair.executeAll(CONTINUE_AFTER_ERASURES);
         }
     }
 
     /**
-     * Recreates the rows of the {@code entity} table that were lost although some of their events survived. The
+     * Recreates the rows of the {@code entity} table that were lost although events or erasures survived. The
      * persistence id is recovered from the remains of SQLite's index on that table. Entries of the {@code state}
      * table's index look the same, so the entity gets a placeholder id unless exactly one entry matches.
      */
     private void restoreEntityRows() throws SQLException {
         List<Long> orphanedKeys = new ArrayList<>();
         try (ResultSet rows = statement.executeQuery(
-                "SELECT DISTINCT entity FROM event WHERE entity NOT IN (SELECT entity FROM entity)")) {
+                "SELECT entity FROM event UNION SELECT entity FROM erasure EXCEPT SELECT entity FROM entity")) {
             while (rows.next()) {
                 orphanedKeys.add(rows.getLong(1));
             }

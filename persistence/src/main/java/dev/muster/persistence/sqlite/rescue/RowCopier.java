@@ -26,6 +26,7 @@ final class RowCopier implements PageRecordReader.RecordSink {
                     last_ordinal = max(last_ordinal, excluded.last_ordinal),
                     last_sequence_nr = max(last_sequence_nr, excluded.last_sequence_nr)
                 ON CONFLICT DO NOTHING"""),
+        ERASURE(true, "-IIII", "INSERT INTO erasure VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING"),
         SNAPSHOT(true, "TIIIT****", "INSERT INTO snapshot VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING"),
         STATE(true, "TIII***", """
                 INSERT INTO state VALUES (?, ?, ?, ?, ?, ?, ?)

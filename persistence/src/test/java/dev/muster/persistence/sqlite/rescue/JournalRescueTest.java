@@ -122,6 +122,36 @@ class JournalRescueTest {
     }
 
     @Test
+    void erasures_are_rescued() throws SQLException {
+        recordErasure();
+
+        JournalRescue.run(damaged, saved);
+
+        assertThat(SampleJournal.texts(saved, "SELECT ordinal || ' ' || entity || ' ' || end_sequence_nr FROM erasure"))
+                .containsExactly("2001 1 1048576");
+        assertThat(SampleJournal.texts(saved, "SELECT ordinal FROM store")).containsExactly("2001");
+    }
+
+    @Test
+    void an_erased_entity_whose_tombstone_is_lost_stays_erased() throws SQLException {
+        recordErasure();
+
+        JournalRescue rescue = JournalRescue.run(damaged, saved);
+
+        assertThat(rescue.saved().events()).isEqualTo(SampleJournal.EVENTS - 100);
+        assertThat(SampleJournal.texts(saved, "SELECT last_sequence_nr FROM entity WHERE entity = 1"))
+                .containsExactly("1048576");
+    }
+
+    /** Adds an unfinished erasure of the first entity, as if the pages with its other changes were lost. */
+    private void recordErasure() throws SQLException {
+        try (Connection connection = SampleJournal.connect(damaged);
+                Statement statement = connection.createStatement()) {
+            statement.execute("INSERT INTO erasure VALUES (2001, 1, 1048576, 1700000003000, 0)");
+        }
+    }
+
+    @Test
     void a_damaged_index_loses_no_row() throws IOException, SQLException {
         for (int page : SampleJournal.pagesOf(whole, "sqlite_autoindex_entity_1")) {
             SampleJournal.wipe(damaged, page);
