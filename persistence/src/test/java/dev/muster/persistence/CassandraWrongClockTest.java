@@ -95,6 +95,20 @@ class CassandraWrongClockTest {
         assertThat(events(id)).containsExactly(END_OF_LIFE + 1);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"-P2D", "P2D"})
+    void erasure_removes_the_snapshots_and_drops_a_late_one(Duration skew) {
+        JournalClient writer = JournalClient.recovered(node, id);
+        writer.write(1, List.of("one", "two"));
+        insertSnapshot(1, Duration.ofDays(2));
+        SKEW.set(skew);
+
+        writer.deleteTo(END_OF_LIFE);
+        writer.saveSnapshot(node, 2);
+
+        assertThat(snapshots()).isEmpty();
+    }
+
     @Test
     void erasure_removes_unfenced_events_written_with_a_fast_clock() {
         String unfenced = "Unfenced|" + UUID.randomUUID();
@@ -178,7 +192,7 @@ class CassandraWrongClockTest {
     }
 
     @Test
-    void saving_a_snapshot_of_an_erased_generation_fails() {
+    void saving_a_snapshot_that_a_deletion_hides_fails_unless_the_journal_was_erased() {
         deleteSnapshots(END_OF_LIFE);
 
         assertThatThrownBy(() -> JournalClient.unrecovered(node, id).saveSnapshot(node, 5))

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The events of one persistence id in Cassandra. {@link FencedLog} implements the fence, and this class adds each write
- * to the event index.
+ * and each erasure to the event index.
  */
 final class CassandraEntityJournal implements EntityJournal {
     private static final String SELECT_SNAPSHOT =
@@ -53,18 +53,22 @@ final class CassandraEntityJournal implements EntityJournal {
             PartitionStore partitions,
             StoreClock clock,
             IndexWriter indexWriter,
+            ErasureProtocol erasures,
             boolean isEventLogEnabled) {
         static Services of(ActorSystem system) {
             CassandraSession session = CassandraSession.of(system);
             StoreClock clock = StoreClock.of(system);
+            PartitionStore partitions = new CassandraPartitionStore(session);
+            EventIndex index = new EventIndexTables(session);
             return new Services(
                     session,
                     SerializationExtension.get(system),
                     JournalMetrics.of(system),
                     LostWriteRegistry.of(system),
-                    new CassandraPartitionStore(session),
+                    partitions,
                     clock,
-                    new IndexWriter(new EventIndexTables(session), clock),
+                    new IndexWriter(index, clock),
+                    new ErasureProtocol(new CassandraErasureStore(session), index, partitions, clock),
                     system.settings().config().hasPath("muster.persistence.cassandra.journal.event-log"));
         }
     }
@@ -108,7 +112,23 @@ final class CassandraEntityJournal implements EntityJournal {
 
     @Override
     public CompletableFuture<?> deleteTo(long sequenceNr) {
-        return getOrOpenLog().thenCompose(log -> log.deleteUpToOrFail(sequenceNr));
+        return getOrOpenLog()
+                .thenCompose(log -> Erasure.isErasureBoundary(sequenceNr)
+                        ? services.erasures()
+                                .deleteToGenerationEnd(log, sequenceNr, attempt -> announceErasure(log, attempt))
+                        : log.deleteUpToOrFail(sequenceNr));
+    }
+
+    private CompletableFuture<?> announceErasure(FencedLog log, ErasureAttempt attempt) {
+        return isIndexed()
+                ? services.indexWriter()
+                        .indexBeforeErasure(
+                                writeClock,
+                                attempt.highestSequenceNr(),
+                                attempt.endSequenceNr(),
+                                attempt.epoch(),
+                                () -> log.erasureMarks().canStillBeApplied(attempt))
+                : completedFuture(true);
     }
 
     private synchronized CompletableFuture<FencedLog> getOrOpenLog() {
@@ -180,12 +200,16 @@ final class CassandraEntityJournal implements EntityJournal {
 
     /**
      * Adds the entity's last stored write to the event index again, because its writer may have crashed before indexing
-     * it, and advances the write clock to that write's timestamp. Does nothing if the write has been deleted. Completes
-     * with true or fails.
+     * it, and advances the write clock to that write's timestamp. If the entity was erased, it advances the
+     * clock to the erasure instead. Completes with true or fails.
      */
     private CompletableFuture<Boolean> reindexLastWriteOrFail(FencedLog log) {
         long highest = log.cachedLastPartition().highestSequenceNr();
-        return highest <= log.cachedLastPartition().head().deletedTo()
+        boolean isDeleted = highest <= log.cachedLastPartition().head().deletedTo();
+        if (isDeleted && Erasure.isErasureBoundary(highest)) {
+            return services.indexWriter().skipClosedSeconds(writeClock).thenApply(skipped -> true);
+        }
+        return isDeleted
                 ? CompletableFuture.completedFuture(true)
                 : log.findPartitionNumber(highest)
                         .thenCompose(partition ->

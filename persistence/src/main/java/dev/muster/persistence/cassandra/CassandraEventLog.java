@@ -11,6 +11,7 @@ import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexFollower;
 import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.ConsumerLog;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.japi.Pair;
@@ -32,7 +34,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * entries, and then loads the events ({@link IndexedEventReader}). The last two steps run in parallel and preserve
  * order. The stream lags by about a second, because a second must be over before it can be read.
  */
-public final class CassandraEventLog implements EventLog {
+public final class CassandraEventLog implements ConsumerLog {
     private static final int PARALLEL_SECONDS = 16;
 
     /**
@@ -68,8 +70,8 @@ public final class CassandraEventLog implements EventLog {
         this.clock = clock;
         this.index = new EventIndexTables(session);
         RequestLimiter limiter = new RequestLimiter(MAX_REQUESTS_PER_NODE, session.executor());
-        this.entryCache = new IndexEntryCache(
-                key -> limiter.run(() -> index.readEntries(key.type(), key.second(), key.slices())));
+        this.entryCache = new IndexEntryCache(key ->
+                limiter.run(() -> index.readEntries(key.type(), key.second(), key.slices(), key.includesErasures())));
         this.eventReader = new IndexedEventReader(session, SerializationExtension.get(system), index, clock, limiter);
     }
 
@@ -83,20 +85,38 @@ public final class CassandraEventLog implements EventLog {
         return events(entityType, Slices.ALL, new SliceStripe(stripe, stripes), after);
     }
 
+    @Override
+    public Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after) {
+        return stream(selection, after, (store, entry) -> eventReader.read(store, entry, selection.includesErasures()));
+    }
+
     private Source<EntityEvent<Object>, NotUsed> events(
             String entityType, Slices slices, SliceStripe stripe, EventOffset after) {
+        return stream(new Selection(entityType, slices, stripe, false), after, this::loadEvents);
+    }
+
+    private Source<EntityEvent<Object>, NotUsed> stream(
+            Selection selection,
+            EventOffset after,
+            BiFunction<StoreIdentity, IndexEntry, CompletableFuture<List<EntityEvent<Object>>>> load) {
+        String entityType = selection.entityType();
+        SliceStripe stripe = selection.stripe();
         return Source.completionStage(clock.whenMeasured().thenCompose(measured -> session.storeIdentity()))
                 .flatMapConcat(store -> Source.completionStage(parseStartOffset(store, after))
                         .flatMapConcat(start -> streamSecondsWithIndexEntries(entityType, start.second())
-                                .mapAsync(PARALLEL_SECONDS, second -> loadIndexEntries(entityType, second, slices))
+                                .mapAsync(
+                                        PARALLEL_SECONDS,
+                                        second -> entryCache.get(new IndexEntryCache.Key(
+                                                entityType, second, selection.slices(), selection.includesErasures())))
                                 .mapConcat(entries -> entries)
                                 .filter(entry ->
                                         !entry.isEarlierInSameSecond(start) && stripe.contains(entry.persistenceId()))
                                 .mapAsync(
-                                        stripe.equals(SliceStripe.ALL) && slices.equals(Slices.ALL)
+                                        stripe.equals(SliceStripe.ALL)
+                                                        && selection.slices().equals(Slices.ALL)
                                                 ? PARALLEL_ENTRIES
                                                 : PARALLEL_ENTRIES_PER_STRIPE,
-                                        entry -> loadEvents(store, entry))
+                                        entry -> load.apply(store, entry))
                                 .mapConcat(events -> events)
                                 .statefulMapConcat(() -> newDeduplicator(start))));
     }
@@ -112,11 +132,19 @@ public final class CassandraEventLog implements EventLog {
     }
 
     CompletableFuture<List<IndexEntry>> loadIndexEntries(String entityType, long second, Slices slices) {
-        return entryCache.get(new IndexEntryCache.Key(entityType, second, slices));
+        return entryCache.get(new IndexEntryCache.Key(entityType, second, slices, false));
     }
 
+    /** Loads events and gaps, and fails if an event cannot be deserialized. */
     CompletableFuture<List<EntityEvent<Object>>> loadEvents(StoreIdentity store, IndexEntry entry) {
-        return eventReader.read(store, entry);
+        return eventReader.read(store, entry, false).thenCompose(events -> {
+            for (EntityEvent<Object> event : events) {
+                if (!event.isGap() && event.event() instanceof Undecodable undecodable) {
+                    return failedFuture(undecodable.cause());
+                }
+            }
+            return completedFuture(events);
+        });
     }
 
     static CompletableFuture<CassandraOffset> parseStartOffset(StoreIdentity store, EventOffset after) {

@@ -11,10 +11,8 @@ import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.reading.StoreReader.ScannedRow;
 import dev.muster.persistence.reading.StoreReader.ScannedRows;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -65,13 +63,7 @@ final class CassandraIdScan {
                 ? "SELECT " + token + ", persistence_id, serializer_id FROM ${keyspace}.state"
                 : "SELECT DISTINCT " + token + ", persistence_id, partition_nr, highest, deleted_to"
                         + " FROM ${keyspace}.event";
-        if (after.isEmpty()) {
-            return session.bind(select + " LIMIT ?", limit);
-        }
-        // The token stays in its serialized form, because its type depends on the server's partitioner.
-        ByteBuffer position = ByteBuffer.wrap(HexFormat.of().parseHex(after.get()));
-        return session.bind(select + " WHERE " + token + " > ? LIMIT ?")
-                .thenApply(query -> query.setBytesUnsafe(0, position).setInt(1, limit));
+        return TokenScan.bind(session, select, token, after, limit);
     }
 
     private static List<Row> toList(AsyncResultSet result) {
@@ -96,10 +88,7 @@ final class CassandraIdScan {
     }
 
     private CompletableFuture<ScannedRow> inspect(Row row) {
-        ByteBuffer token = Objects.requireNonNull(row.getBytesUnsafe(0)).duplicate();
-        byte[] tokenBytes = new byte[token.remaining()];
-        token.get(tokenBytes);
-        String position = HexFormat.of().formatHex(tokenBytes);
+        String position = TokenScan.positionOf(row);
         String persistenceId = Objects.requireNonNull(row.getString("persistence_id"));
         return isListed(persistenceId, row)
                 .thenApply(isListed ->

@@ -5,6 +5,7 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
+import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
@@ -41,6 +42,11 @@ public final class CassandraKeyspaceStore extends DatabaseStore {
     @Override
     public States states() {
         return new CassandraStates(CassandraSession.of(system), JournalMetrics.of(system));
+    }
+
+    @Override
+    public Erasures erasures() {
+        return new CassandraErasures(journalServices);
     }
 
     @Override

@@ -167,7 +167,10 @@ final class CassandraPartitionStore implements PartitionStore {
     }
 
     private static Head parseHead(AsyncResultSet rows) {
-        Row row = rows.one();
+        return parseHead(rows.one());
+    }
+
+    static Head parseHead(@Nullable Row row) {
         return row == null || !row.getColumnDefinitions().contains("owner_epoch") || row.isNull("owner_epoch")
                 ? Head.NONE
                 : new Head(

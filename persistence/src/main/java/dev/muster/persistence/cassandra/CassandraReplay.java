@@ -11,6 +11,7 @@ import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
 import dev.muster.persistence.plugin.PluginFutures;
+import dev.muster.persistence.reading.ConsumerLog.Undecodable;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.nio.ByteBuffer;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class CassandraReplay {
     private static final String SELECT_EVENTS =
             "SELECT sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id,"
-                    + " serializer_manifest, payload, metadata_serializer_id, metadata_manifest, metadata FROM ${keyspace}.event"
+                    + " serializer_manifest, payload, metadata_serializer_id, metadata_manifest, metadata, deleted_to"
+                    + " FROM ${keyspace}.event"
                     + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr >= ? AND sequence_nr <= ?";
 
     private final CassandraSession session;
@@ -40,6 +42,7 @@ final class CassandraReplay {
     private @Nullable LostWriteRegistry lossRegistry;
 
     private long nextSequenceNr;
+    private boolean isForEventLog;
 
     CassandraReplay(
             CassandraSession session,
@@ -113,10 +116,19 @@ final class CassandraReplay {
     }
 
     /**
+     * Replays one write for a reader of the event log. An event that cannot be deserialized gets an {@link Undecodable}
+     * payload, and one that its partition's head marks as deleted is left out. Completes with true or fails.
+     */
+    CompletableFuture<Boolean> replayForEventLogOrFail(long partition, long fromSequenceNr, long toSequenceNr) {
+        isForEventLog = true;
+        return replayPartitionsOrFail(partition, partition, fromSequenceNr, toSequenceNr);
+    }
+
+    /**
      * Replays an inclusive range of sequence numbers from an inclusive range of partitions. Completes with true or
      * fails.
      */
-    CompletableFuture<Boolean> replayPartitionsOrFail(
+    private CompletableFuture<Boolean> replayPartitionsOrFail(
             long partition, long lastPartition, long fromSequenceNr, long toSequenceNr) {
         if (remaining <= 0 || partition > lastPartition || fromSequenceNr > toSequenceNr) {
             return completedFuture(true);
@@ -145,7 +157,11 @@ final class CassandraReplay {
                     row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
                 requireNoMissingEventsBefore(sequenceNr);
             }
-            consumer.accept(toPersistentRepr(row));
+            if (!isForEventLog) {
+                consumer.accept(decode(row));
+            } else if (sequenceNr > row.getLong("deleted_to")) {
+                consumer.accept(decodeOrDescribeFailure(row));
+            }
             nextSequenceNr = sequenceNr + 1;
             remaining--;
             bytes += payloadBytes(row);
@@ -161,10 +177,25 @@ final class CassandraReplay {
         return payload == null ? 0 : payload.remaining();
     }
 
-    private PersistentRepr toPersistentRepr(Row row) {
+    private PersistentRepr decodeOrDescribeFailure(Row row) {
+        try {
+            return decode(row);
+        } catch (Exception | LinkageError failure) { // Pekko throws checked exceptions that it does not declare.
+            return toPersistentRepr(row, new Undecodable(failure));
+        }
+    }
+
+    private PersistentRepr decode(Row row) {
         SerializedValue payload = SerializedColumns.read(row, "serializer_id");
-        PersistentRepr event = PersistentRepr.apply(
-                        Objects.requireNonNull(payload.deserialize(serialization), "payload"),
+        PersistentRepr event =
+                toPersistentRepr(row, Objects.requireNonNull(payload.deserialize(serialization), "payload"));
+        Object metadata = SerializedColumns.read(row, "metadata_serializer_id").deserialize(serialization);
+        return metadata == null ? event : event.withMetadata(metadata);
+    }
+
+    private PersistentRepr toPersistentRepr(Row row, Object payload) {
+        return PersistentRepr.apply(
+                        payload,
                         row.getLong("sequence_nr"),
                         persistenceId,
                         row.getString("adapter_manifest"),
@@ -172,7 +203,5 @@ final class CassandraReplay {
                         ActorRef.noSender(),
                         row.getString("writer_uuid"))
                 .withTimestamp(row.getLong("timestamp"));
-        Object metadata = SerializedColumns.read(row, "metadata_serializer_id").deserialize(serialization);
-        return metadata == null ? event : event.withMetadata(metadata);
     }
 }

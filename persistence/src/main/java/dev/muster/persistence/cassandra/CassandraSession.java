@@ -3,12 +3,15 @@ package dev.muster.persistence.cassandra;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
+import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.plugin.PluginFutures;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -74,6 +77,18 @@ final class CassandraSession implements Extension {
     /** Binds and executes an idempotent statement. */
     CompletableFuture<AsyncResultSet> execute(String cql, @Nullable Object... values) {
         return bind(cql, values).thenCompose(this::execute);
+    }
+
+    /** Executes a query and fetches all its pages. */
+    CompletableFuture<List<Row>> queryAllRows(String cql, Object... values) {
+        return execute(cql, values).thenCompose(page -> collectPages(page, new ArrayList<>()));
+    }
+
+    private static CompletableFuture<List<Row>> collectPages(AsyncResultSet page, List<Row> collected) {
+        page.currentPage().forEach(collected::add);
+        return page.hasMorePages()
+                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collectPages(next, collected))
+                : CompletableFuture.completedFuture(collected);
     }
 
     /** Executes a query that may return large payloads, using the profile with the longer timeout. */

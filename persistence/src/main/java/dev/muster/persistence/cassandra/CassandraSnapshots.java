@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * clock. Erasing an entity leaves a tombstone that is later than any write. Other deletions may be followed by a
  * snapshot with the same number, so they cover only the rows that they find, at the write time of those rows. A save
  * reads its row back, and is repeated with a later write time if an older row or tombstone hides it. That check matters
- * because the entity deletes events once the save has succeeded.
+ * because the entity deletes events once the save has succeeded. A snapshot of an erased generation stays hidden, and
+ * its save succeeds without effect.
  */
 final class CassandraSnapshots implements Snapshots {
     private static final String WHERE_RANGE = " WHERE persistence_id = ? AND sequence_nr >= ? AND sequence_nr <= ?";
@@ -78,7 +82,7 @@ final class CassandraSnapshots implements Snapshots {
         if (attempt == SAVE_TIMESTAMP_OFFSETS.size()) {
             return CompletableFuture.failedFuture(new IllegalStateException("Failed to save snapshot "
                     + metadata.sequenceNr() + " of [" + metadata.persistenceId()
-                    + "]: a deletion covers that sequence number, usually because the entity has been erased."));
+                    + "]: a deletion covers that sequence number."));
         }
         Instant time = Instant.now().plus(SAVE_TIMESTAMP_OFFSETS.get(attempt));
         long writeTimeMicros = Math.max(hiddenByMicros + 1, time.getEpochSecond() * 1_000_000 + time.getNano() / 1000);
@@ -90,10 +94,30 @@ final class CassandraSnapshots implements Snapshots {
                 .thenCompose(rows -> {
                     Row visible = rows.one();
                     long written = visible == null ? 0 : visible.getLong("written");
-                    return written == writeTimeMicros
-                            ? completedFuture(true)
-                            : saveAndVerifyOrFail(metadata, columns, attempt + 1, written);
+                    if (written == writeTimeMicros) {
+                        return completedFuture(true);
+                    }
+                    return isErased(session, metadata.persistenceId(), metadata.sequenceNr())
+                            .thenCompose(isErased -> isErased
+                                    ? completedFuture(true)
+                                    : saveAndVerifyOrFail(metadata, columns, attempt + 1, written));
                 });
+    }
+
+    /** Returns whether a snapshot belongs to a generation that has been erased. */
+    static CompletableFuture<Boolean> isErased(CassandraSession session, String snapshotId, long sequenceNr) {
+        return session.storeIdentity()
+                .thenApply(store -> new FencedLog(
+                        JournalGenerations.journalOfSnapshot(snapshotId),
+                        new CassandraPartitionStore(session),
+                        store.eventsPerPartition(),
+                        FencingMode.EVERY_WRITE,
+                        () -> {}))
+                // The first search avoids looking for the partition of a number that the journal has never reached.
+                .thenCompose(log -> log.readDeletionWatermark(1)
+                        .thenCompose(deletedTo -> deletedTo > sequenceNr
+                                ? log.findErasure(sequenceNr + 1).thenApply(OptionalLong::isPresent)
+                                : completedFuture(false)));
     }
 
     /**

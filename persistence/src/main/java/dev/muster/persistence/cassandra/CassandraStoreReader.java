@@ -82,6 +82,8 @@ public final class CassandraStoreReader extends StoreReader {
                         .thenCompose(query -> session.executeLargeRead(query.setPageSize(1))))
                 .one();
         return Optional.ofNullable(row)
+                .filter(newest ->
+                        !await(CassandraSnapshots.isErased(session, persistenceId, newest.getLong("sequence_nr"))))
                 .map(newest -> CassandraSnapshots.toSelectedSnapshot(serialization, persistenceId, newest));
     }
 

@@ -26,7 +26,10 @@ final class EventIndexTables implements EventIndex {
      */
     private static final int SLICES_PER_GROUP = 64;
 
-    private static final int SECONDS_PER_DAY = 86_400;
+    /** The group of all erasures. It follows those of the slices, so only readers that ask for erasures query it. */
+    private static final int ERASURE_GROUP = 16;
+
+    static final int SECONDS_PER_DAY = 86_400;
     private static final long MICROS_PER_SECOND = 1_000_000;
 
     /**
@@ -83,7 +86,7 @@ final class EventIndexTables implements EventIndex {
                         ADD_ENTRY,
                         entry.entityType(),
                         entry.second(),
-                        sliceGroupOf(id),
+                        entry.isErasure() ? ERASURE_GROUP : sliceGroupOf(id),
                         id,
                         entry.firstSequenceNr(),
                         entry.lastSequenceNr(),
@@ -125,7 +128,7 @@ final class EventIndexTables implements EventIndex {
     public CompletableFuture<SecondsPage> findNonEmptySeconds(String type, long fromSecond, long toSecond) {
         long day = fromSecond / SECONDS_PER_DAY;
         long last = Math.min(toSecond, (day + 1) * SECONDS_PER_DAY - 1);
-        return queryAllRows(SELECT_SECONDS, type, day, fromSecond, last).thenApply(rows -> {
+        return session.queryAllRows(SELECT_SECONDS, type, day, fromSecond, last).thenApply(rows -> {
             List<Long> filled = rows.stream().map(row -> row.getLong(0)).toList();
             return new SecondsPage(filled, (filled.size() < MAX_ROWS ? last : filled.get(MAX_ROWS - 1)) + 1);
         });
@@ -135,12 +138,13 @@ final class EventIndexTables implements EventIndex {
      * Returns the sorted index entries of one second, whose bucket must already be closed to new entries. This takes
      * one request unless there are at least {@link #MAX_ROWS} entries.
      */
-    CompletableFuture<List<IndexEntry>> readEntries(String type, long second, Slices slices) {
-        List<Integer> groups = IntStream.rangeClosed(
-                        slices.first() / SLICES_PER_GROUP, slices.last() / SLICES_PER_GROUP)
+    CompletableFuture<List<IndexEntry>> readEntries(String type, long second, Slices slices, boolean includesErasures) {
+        List<Integer> groups = IntStream.concat(
+                        IntStream.rangeClosed(slices.first() / SLICES_PER_GROUP, slices.last() / SLICES_PER_GROUP),
+                        includesErasures ? IntStream.of(ERASURE_GROUP) : IntStream.empty())
                 .boxed()
                 .toList();
-        return queryAllRows(ENTRIES_OF_GROUPS, type, second, groups)
+        return session.queryAllRows(ENTRIES_OF_GROUPS, type, second, groups)
                 .thenCompose(rows ->
                         rows.size() < MAX_ROWS ? completedFuture(rows) : queryEachSliceGroup(type, second, groups))
                 .thenApply(rows -> rows.stream()
@@ -153,7 +157,7 @@ final class EventIndexTables implements EventIndex {
     private CompletableFuture<List<Row>> queryEachSliceGroup(String type, long second, List<Integer> groups) {
         CompletableFuture<List<Row>> all = completedFuture(new ArrayList<>());
         for (int group : groups) {
-            all = all.thenCompose(collected -> queryAllRows(ENTRIES_OF_GROUP, type, second, group)
+            all = all.thenCompose(collected -> session.queryAllRows(ENTRIES_OF_GROUP, type, second, group)
                     .thenApply(rows -> {
                         collected.addAll(rows);
                         return collected;
@@ -177,7 +181,8 @@ final class EventIndexTables implements EventIndex {
 
     private CompletableFuture<Boolean> isIndexedUnder(long second, IndexEntry entry) {
         String id = entry.persistenceId();
-        return queryAllRows(ENTRY_OF_ENTITY, entry.entityType(), second, sliceGroupOf(id), id, entry.firstSequenceNr())
+        return session.queryAllRows(
+                        ENTRY_OF_ENTITY, entry.entityType(), second, sliceGroupOf(id), id, entry.firstSequenceNr())
                 .thenApply(rows ->
                         !rows.isEmpty() && parseEntry(rows.get(0), second).lastSequenceNr() >= entry.lastSequenceNr());
     }
@@ -193,16 +198,5 @@ final class EventIndexTables implements EventIndex {
     private static boolean isInSlices(Slices slices, IndexEntry entry) {
         int slice = Slices.of(entry.persistenceId());
         return slice >= slices.first() && slice <= slices.last();
-    }
-
-    private CompletableFuture<List<Row>> queryAllRows(String cql, Object... values) {
-        return session.execute(cql, values).thenCompose(page -> collectPages(page, new ArrayList<>()));
-    }
-
-    private static CompletableFuture<List<Row>> collectPages(AsyncResultSet page, List<Row> collected) {
-        page.currentPage().forEach(collected::add);
-        return page.hasMorePages()
-                ? page.fetchNextPage().toCompletableFuture().thenCompose(next -> collectPages(next, collected))
-                : completedFuture(collected);
     }
 }

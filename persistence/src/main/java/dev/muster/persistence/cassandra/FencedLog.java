@@ -13,7 +13,9 @@ import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -58,6 +60,8 @@ final class FencedLog {
     private final Runnable onUnknownOutcome;
     private final Predicate<LostWritesException> reportLoss;
     private final GenerationSearch generations;
+    private final long generationSpan;
+    private final ErasureMarks erasureMarks;
     private CompletableFuture<?> lastOperation = completedFuture(true);
     /** The cached state of the last partition. It is updated by only one operation at a time. */
     private volatile Tail tail = Tail.NEW;
@@ -105,6 +109,16 @@ final class FencedLog {
                 partitionNr -> partitions.readHead(new PartitionKey(persistenceId, partitionNr)),
                 eventsPerPartition,
                 generationSpan);
+        this.generationSpan = generationSpan;
+        this.erasureMarks = new ErasureMarks(persistenceId, partitions, eventsPerPartition);
+    }
+
+    String persistenceId() {
+        return persistenceId;
+    }
+
+    ErasureMarks erasureMarks() {
+        return erasureMarks;
     }
 
     /**
@@ -187,9 +201,18 @@ final class FencedLog {
      * erased. Completes with true or fails.
      */
     CompletableFuture<Boolean> deleteUpToOrFail(long toSequenceNr) {
+        return deleteUpToOrFail(toSequenceNr, attempt -> completedFuture(true));
+    }
+
+    /**
+     * Deletes the events up to a sequence number. If that erases a generation, the write that marks it is sent only
+     * after {@code beforeErasure} has completed, and no other operation runs between the two.
+     */
+    CompletableFuture<Boolean> deleteUpToOrFail(
+            long toSequenceNr, Function<ErasureAttempt, CompletableFuture<?>> beforeErasure) {
         return runSequentially(() -> {
             if (toSequenceNr > tail.highestSequenceNr() && toSequenceNr < Long.MAX_VALUE) {
-                return eraseHistoryAndAdvanceToOrFail(toSequenceNr);
+                return eraseHistoryAndAdvanceToOrFail(toSequenceNr, beforeErasure);
             }
             long from = tail.head().deletedTo() + 1;
             long to = Math.min(toSequenceNr, tail.highestSequenceNr());
@@ -203,28 +226,66 @@ final class FencedLog {
      * repeats the row deletion of the previous erasure, which may have been interrupted. No rows of earlier erasures
      * can therefore remain, and no erasure has to look further back than one.
      */
-    private CompletableFuture<Boolean> eraseHistoryAndAdvanceToOrFail(long endSequenceNr) {
-        return generations
-                .findPrecedingErasureSequenceNr(tail.head().deletedTo())
+    private CompletableFuture<Boolean> eraseHistoryAndAdvanceToOrFail(
+            long endSequenceNr, Function<ErasureAttempt, CompletableFuture<?>> beforeErasure) {
+        return findGenerationStart(tail.head().deletedTo())
                 .thenCompose(start -> repeatErasureEndingAtOrFail(start)
-                        .thenCompose(erased -> updateLastPartitionOrFail(
-                                head -> head.withHighestSequenceNr(endSequenceNr)
-                                        .withDeletedTo(endSequenceNr),
-                                List.of()))
+                        .thenCompose(erased -> endSequenceNr % generationSpan == 0
+                                ? markErasureOrFail(start, endSequenceNr, beforeErasure)
+                                : updateLastPartitionOrFail(
+                                        head -> head.withHighestSequenceNr(endSequenceNr)
+                                                .withDeletedTo(endSequenceNr),
+                                        List.of()))
                         .thenCompose(ended -> deleteEventRowsOrFail(start + 1, endSequenceNr)));
+    }
+
+    /** Opens the last partition first if necessary, so that the outcome of the attempt shows in one existing head. */
+    private CompletableFuture<Boolean> markErasureOrFail(
+            long startSequenceNr, long endSequenceNr, Function<ErasureAttempt, CompletableFuture<?>> beforeErasure) {
+        CompletableFuture<Boolean> opened = tail.highestSequenceNr() / eventsPerPartition == tail.partitionNr()
+                ? completedFuture(true)
+                : updateLastPartitionOrFail(head -> head, List.of());
+        return opened.thenCompose(done -> beforeErasure.apply(new ErasureAttempt(
+                        persistenceId,
+                        startSequenceNr,
+                        tail.highestSequenceNr(),
+                        endSequenceNr,
+                        tail.head().epoch())))
+                .thenCompose(
+                        ready -> updateLastPartitionOrFail(head -> erasureMarks.mark(head, endSequenceNr), List.of()));
     }
 
     private CompletableFuture<Boolean> repeatErasureEndingAtOrFail(long endSequenceNr) {
         return endSequenceNr == 0
                 ? completedFuture(true)
-                : generations
-                        .findPrecedingErasureSequenceNr(endSequenceNr - 1)
+                : findGenerationStart(endSequenceNr - 1)
                         .thenCompose(start -> deleteEventRowsOrFail(start + 1, endSequenceNr));
     }
 
-    private CompletableFuture<Boolean> deleteEventRowsOrFail(long fromSequenceNr, long toSequenceNr) {
+    /** Returns the end of the last erasure at or before a sequence number, or 0 if none is found. */
+    CompletableFuture<Long> findGenerationStart(long sequenceNr) {
+        return generations.findPrecedingErasureSequenceNr(sequenceNr);
+    }
+
+    /** Returns the end of the erasure that has deleted an event, if there is a proof of one. */
+    CompletableFuture<OptionalLong> findErasure(long sequenceNr) {
+        return findPartitionNumber(sequenceNr).thenCompose(number -> erasureMarks.findErasure(number, sequenceNr));
+    }
+
+    /** Removes the rows of events that already count as deleted. It needs no fence. Completes with true or fails. */
+    CompletableFuture<Boolean> deleteEventRowsOrFail(long fromSequenceNr, long toSequenceNr) {
+        return visitPartitions(
+                fromSequenceNr, toSequenceNr, partition -> partitions.deleteRowsOrFail(partition, toSequenceNr));
+    }
+
+    /**
+     * Passes the partitions of an inclusive range of sequence numbers to a visitor, one at a time, and returns whether
+     * it returned true for any. Each one's highest number determines the next, because an erasure jumps over many.
+     */
+    CompletableFuture<Boolean> visitPartitions(
+            long fromSequenceNr, long toSequenceNr, Function<PartitionKey, CompletableFuture<Boolean>> visitor) {
         return findPartitionNumber(fromSequenceNr)
-                .thenCompose(first -> deleteRowsFromPartitionOnwardOrFail(first, toSequenceNr));
+                .thenCompose(first -> visitPartitionsFrom(first, toSequenceNr, visitor, false));
     }
 
     /** Returns the number of the partition that contains, or would contain, an event. */
@@ -526,24 +587,29 @@ final class FencedLog {
                         update.after().epoch());
     }
 
-    /**
-     * Deletes the event rows up to a sequence number, partition by partition. It derives the next partition from each
-     * one's highest sequence number, because erasing an entity makes its numbers jump over many partitions.
-     */
-    private CompletableFuture<Boolean> deleteRowsFromPartitionOnwardOrFail(long partitionNr, long toSequenceNr) {
+    private CompletableFuture<Boolean> visitPartitionsFrom(
+            long partitionNr,
+            long toSequenceNr,
+            Function<PartitionKey, CompletableFuture<Boolean>> visitor,
+            boolean isAnyTrue) {
         PartitionKey partition = partitionKey(partitionNr);
-        return partitions
-                .deleteRowsOrFail(partition, toSequenceNr)
-                .thenCompose(erased -> partitionNr >= tail.partitionNr()
-                        ? completedFuture(true)
-                        : partitions
-                                .readHead(partition)
-                                .thenCompose(head -> head.highestSequenceNr() >= toSequenceNr
-                                        ? completedFuture(true)
-                                        : deleteRowsFromPartitionOnwardOrFail(
-                                                Math.max(
-                                                        partitionNr + 1, head.highestSequenceNr() / eventsPerPartition),
-                                                toSequenceNr)));
+        Tail last = tail;
+        boolean isKnownLast = partitionNr >= toSequenceNr / eventsPerPartition
+                || (partitionNr == last.partitionNr() && last.highestSequenceNr() >= toSequenceNr);
+        return visitor.apply(partition).thenCompose(result -> {
+            boolean soFar = isAnyTrue || result;
+            return isKnownLast
+                    ? completedFuture(soFar)
+                    : partitions
+                            .readHead(partition)
+                            .thenCompose(head -> head.highestSequenceNr() >= toSequenceNr
+                                    ? completedFuture(soFar)
+                                    : visitPartitionsFrom(
+                                            Math.max(partitionNr + 1, head.highestSequenceNr() / eventsPerPartition),
+                                            toSequenceNr,
+                                            visitor,
+                                            soFar));
+        });
     }
 
     private boolean isPartitionFull(long partitionNr, Head head) {
@@ -571,7 +637,8 @@ final class FencedLog {
      *
      * @param epoch the fence epoch; writers with a lower epoch are rejected. 0 if the id has never been recovered
      * @param highestSequenceNr the highest sequence number stored in this or an earlier partition
-     * @param openedAt the highest sequence number when the partition was opened; the partition holds only later events
+     * @param openedAt the highest sequence number when the partition was opened, or the end of a generation that was
+     *     erased within it; the partition holds only later events
      * @param deletedTo events up to this number count as deleted, even if their rows still exist
      */
     record Head(long epoch, long highestSequenceNr, long openedAt, long deletedTo) {

@@ -12,7 +12,8 @@ import java.util.function.Function;
 /**
  * Caches the event index entries of recently read one-second buckets. Every parallel reader of an entity type needs all
  * entries of a bucket, so the readers of one node share the queries. A bucket is read only after it has been closed to
- * new entries, so cached entries never go stale. Thread safe.
+ * new entries, so cached entries never go stale. They contain no events, and so nothing that an erasure would have
+ * to remove. Thread safe.
  */
 final class IndexEntryCache {
     private static final int MAX_ENTRIES = 50_000;
@@ -20,7 +21,7 @@ final class IndexEntryCache {
     /** The minimum number of one-second buckets that stay cached, even if together they exceed the entry limit. */
     private static final int MIN_SECONDS = 32;
 
-    record Key(String type, long second, Slices slices) {}
+    record Key(String type, long second, Slices slices, boolean includesErasures) {}
 
     private static final class CacheEntry {
         final CompletableFuture<List<IndexEntry>> entries = new CompletableFuture<>();

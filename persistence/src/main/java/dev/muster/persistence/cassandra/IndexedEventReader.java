@@ -2,17 +2,21 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.IndexEntry;
-import java.time.Duration;
+import dev.muster.persistence.reading.ConsumerLog;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
 
@@ -21,16 +25,13 @@ import org.apache.pekko.serialization.Serialization;
  *
  * <p>A write is announced in the index before it is made, so its events may not exist yet. The reader moves past such
  * an entry only when the write has succeeded or can no longer succeed, which is the case once its writer has lost the
- * fence. If neither happens within {@link #MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
+ * fence. If neither happens within {@link WriterWait#MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
+ * The same holds for an erasure.
  */
 final class IndexedEventReader {
-    /**
-     * How long a reader waits for a write that is in the index but not yet stored, before it locks out the writer. Must
-     * exceed the duration of a write including all its retries.
-     */
-    static final Duration MAX_WAIT = Duration.ofSeconds(15);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final int MAX_ERASED_RANGES = 10_000;
+    private static final String SELECT_NEXT_TIMESTAMP = "SELECT timestamp, deleted_to FROM ${keyspace}.event"
+            + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? LIMIT 1";
 
     private final CassandraSession session;
     private final Serialization serialization;
@@ -38,6 +39,11 @@ final class IndexedEventReader {
     private final EventIndexTables index;
     private final AsyncClock clock;
     private final RequestLimiter limiter;
+
+    /** Saves walking through the partitions of a long erased generation once for each of its index entries. */
+    private final Map<String, ErasedRange> erasedRanges = new ConcurrentHashMap<>();
+
+    private record ErasedRange(long from, long end) {}
 
     IndexedEventReader(
             CassandraSession session,
@@ -54,29 +60,91 @@ final class IndexedEventReader {
     }
 
     /**
-     * Returns the events that an index entry refers to. Deleted events are replaced by one gap marker, and the list is
-     * empty if the write never succeeded.
+     * Returns the events or the erasure that an index entry refers to. Deleted events are replaced by one gap marker,
+     * and the list is empty if the write never succeeded.
+     *
+     * @param includesErasures whether erased events are replaced by their erasure instead of a gap
      */
-    CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, IndexEntry entry) {
+    CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, IndexEntry entry, boolean includesErasures) {
         FencedLog log = new FencedLog(
                 entry.persistenceId(), partitions, store.eventsPerPartition(), FencingMode.EVERY_WRITE, () -> {});
-        return read(store, entry, log, entry.isAnnouncement());
+        if (entry.isErasure()) {
+            return log.erasureMarks()
+                    .awaitOutcome(entry, clock)
+                    .thenApply(isApplied ->
+                            isApplied ? List.of(toErasure(store, entry, entry.firstSequenceNr())) : List.of());
+        }
+        return read(store, entry, log, includesErasures, entry.isAnnouncement());
     }
 
     private CompletableFuture<List<EntityEvent<Object>>> read(
-            StoreIdentity store, IndexEntry entry, FencedLog log, boolean mayBePending) {
+            StoreIdentity store, IndexEntry entry, FencedLog log, boolean includesErasures, boolean mayBePending) {
         return limiter.run(() -> fetchStoredEvents(entry, log)).thenCompose(found -> {
             if (!found.isEmpty() && found.get(0).sequenceNr() == entry.firstSequenceNr()) {
                 return completedFuture(toEntityEvents(store, entry, found, 0));
             }
             return log.findLastPartition(entry.firstSequenceNr()).thenCompose(tail -> {
                 long deletedTo = tail.head().deletedTo();
-                return mayBePending && deletedTo < entry.firstSequenceNr()
-                        ? awaitAnnouncedWrite(entry, log, tail, clock.nanos())
-                                .thenCompose(decided -> read(store, entry, log, false))
-                        : dropGapIfDuplicate(entry, toEntityEvents(store, entry, found, deletedTo));
+                if (mayBePending && deletedTo < entry.firstSequenceNr()) {
+                    return awaitAnnouncedWrite(entry, log, tail, new WriterWait(clock, entry.second()))
+                            .thenCompose(decided -> read(store, entry, log, includesErasures, false));
+                }
+                boolean isGenerationEndDeleted =
+                        deletedTo / Erasure.GENERATION_SPAN > (entry.firstSequenceNr() - 1) / Erasure.GENERATION_SPAN;
+                CompletableFuture<OptionalLong> erasure = includesErasures && isGenerationEndDeleted
+                        ? findErasure(log, entry.firstSequenceNr())
+                        : completedFuture(OptionalLong.empty());
+                return erasure.thenCompose(end -> end.isPresent()
+                        ? replaceByErasure(store, entry, end.getAsLong(), deletedTo)
+                        : dropGapIfDuplicate(entry, toEntityEvents(store, entry, found, deletedTo)));
             });
         });
+    }
+
+    private CompletableFuture<OptionalLong> findErasure(FencedLog log, long sequenceNr) {
+        ErasedRange known = erasedRanges.get(log.persistenceId());
+        if (known != null && sequenceNr >= known.from() && sequenceNr <= known.end()) {
+            return completedFuture(OptionalLong.of(known.end()));
+        }
+        return log.findErasure(sequenceNr).thenApply(found -> {
+            if (erasedRanges.size() >= MAX_ERASED_RANGES) {
+                erasedRanges.clear();
+            }
+            found.ifPresent(end -> erasedRanges.put(log.persistenceId(), new ErasedRange(sequenceNr, end)));
+            return found;
+        });
+    }
+
+    /**
+     * Returns the erasure in place of its events, because one by an earlier release has no index entry. Returns nothing
+     * unless the next generation is known to follow this entry, which a stale owner may have added much later.
+     */
+    private CompletableFuture<List<EntityEvent<Object>>> replaceByErasure(
+            StoreIdentity store, IndexEntry entry, long endSequenceNr, long deletedTo) {
+        if (deletedTo > endSequenceNr) {
+            return completedFuture(List.of());
+        }
+        long partitionNr = endSequenceNr / store.eventsPerPartition();
+        return limiter.run(
+                        () -> session.execute(SELECT_NEXT_TIMESTAMP, entry.persistenceId(), partitionNr, endSequenceNr))
+                .thenApply(rows -> {
+                    // A write is never indexed under an earlier second than that of its timestamp.
+                    Row next = rows.one();
+                    return next == null
+                                    || (next.getLong("deleted_to") == endSequenceNr
+                                            && next.getLong("timestamp") / 1000 >= entry.second())
+                            ? List.of(toErasure(store, entry, endSequenceNr))
+                            : List.of();
+                });
+    }
+
+    private static EntityEvent<Object> toErasure(StoreIdentity store, IndexEntry entry, long endSequenceNr) {
+        return new EntityEvent<>(
+                entry.persistenceId(),
+                endSequenceNr,
+                Instant.ofEpochSecond(entry.second()),
+                entry.toEventOffset(store.identity(), endSequenceNr),
+                ConsumerLog.Erasure.INSTANCE);
     }
 
     private CompletableFuture<List<PersistentRepr>> fetchStoredEvents(IndexEntry entry, FencedLog log) {
@@ -84,12 +152,12 @@ final class IndexedEventReader {
         CassandraReplay replay =
                 new CassandraReplay(session, serialization, entry.persistenceId(), Long.MAX_VALUE, found::add);
         return log.findPartitionNumber(entry.firstSequenceNr())
-                .thenCompose(partition -> replay.replayPartitionsOrFail(
-                        partition, partition, entry.firstSequenceNr(), entry.lastSequenceNr()))
+                .thenCompose(partition ->
+                        replay.replayForEventLogOrFail(partition, entry.firstSequenceNr(), entry.lastSequenceNr()))
                 .thenApply(done -> found);
     }
 
-    private CompletableFuture<?> awaitAnnouncedWrite(IndexEntry entry, FencedLog log, Tail tail, long waitStartNanos) {
+    private CompletableFuture<?> awaitAnnouncedWrite(IndexEntry entry, FencedLog log, Tail tail, WriterWait wait) {
         if (tail.highestSequenceNr() >= entry.firstSequenceNr()
                 || !entry.isAnnouncedUnderEpoch(tail.head().epoch())) {
             // The commit may have reached only one replica so far. A serial read completes it.
@@ -97,12 +165,10 @@ final class IndexedEventReader {
                     .thenCompose(
                             number -> partitions.readHeadSerially(new PartitionKey(entry.persistenceId(), number)));
         }
-        boolean isOverdue = clock.millis() / 1000 - entry.second() > MAX_WAIT.toSeconds()
-                || clock.nanos() - waitStartNanos > MAX_WAIT.toNanos();
-        CompletableFuture<?> revoked = isOverdue ? log.revokeFence(tail) : completedFuture(true);
-        return revoked.thenCompose(attempted -> clock.completeAfter(POLL_INTERVAL))
+        CompletableFuture<?> revoked = wait.isOverdue() ? log.revokeFence(tail) : completedFuture(true);
+        return revoked.thenCompose(attempted -> wait.pause())
                 .thenCompose(waited -> log.findLastPartition(entry.firstSequenceNr()))
-                .thenCompose(next -> awaitAnnouncedWrite(entry, log, next, waitStartNanos));
+                .thenCompose(next -> awaitAnnouncedWrite(entry, log, next, wait));
     }
 
     /**

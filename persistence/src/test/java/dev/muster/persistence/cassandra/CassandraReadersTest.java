@@ -153,7 +153,7 @@ class CassandraReadersTest {
         index.addOrFail(IndexEntry.ofAnnouncedWrite(second, type + "|a", 1, 1, 1))
                 .join();
 
-        assertThat(index.readEntries(type, second, Slices.ALL).join())
+        assertThat(index.readEntries(type, second, Slices.ALL, false).join())
                 .extracting(IndexEntry::lastSequenceNr)
                 .containsExactly(3L);
     }
@@ -226,7 +226,7 @@ class CassandraReadersTest {
                     .forEach(CompletableFuture::join);
         }
 
-        assertThat(index.readEntries(type, second, Slices.ALL).join())
+        assertThat(index.readEntries(type, second, Slices.ALL, false).join())
                 .hasSize(1500)
                 .isSortedAccordingTo(IndexEntry.ORDER);
     }

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  */
 final class SimulatedPartitions implements PartitionStore {
     private final RandomGenerator random;
-    private final int cutShortPercent;
+    private int cutShortPercent;
     private final List<Runnable> pending = new ArrayList<>();
     private final Map<Long, Stored> partitions = new TreeMap<>();
 
@@ -55,6 +55,11 @@ final class SimulatedPartitions implements PartitionStore {
     /** Returns the number of requests so far, excluding those that timed out. */
     int requests() {
         return requests;
+    }
+
+    /** Sets the share of conditional updates that time out from now on. */
+    void cutShort(int percent) {
+        cutShortPercent = percent;
     }
 
     void failErasing(boolean isFailing) {
@@ -163,7 +168,8 @@ final class SimulatedPartitions implements PartitionStore {
         }
     }
 
-    private <T> CompletableFuture<T> eventually(Supplier<T> request) {
+    /** Runs a request in one of the following steps, and delivers its result in a later one. */
+    <T> CompletableFuture<T> eventually(Supplier<T> request) {
         requests++;
         CompletableFuture<T> answer = new CompletableFuture<>();
         later(() -> {

@@ -19,6 +19,9 @@ import java.util.UUID;
  *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write
  *       those.
  * </ul>
+ *
+ * <p>The announcement of an <b>erasure</b> has the generation's end as its first sequence number, which sorts it between
+ * the two generations. Its last one is the highest number before the erasure, and is therefore lower.
  */
 public record IndexEntry(
         long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long cellTimestamp) {
@@ -38,6 +41,12 @@ public record IndexEntry(
                 second, persistenceId, firstSequenceNr, lastSequenceNr, announcementTimestamp(second, epoch));
     }
 
+    public static IndexEntry ofAnnouncedErasure(
+            long second, String persistenceId, long highestSequenceNr, long endSequenceNr, long epoch) {
+        return new IndexEntry(
+                second, persistenceId, endSequenceNr, highestSequenceNr, announcementTimestamp(second, epoch));
+    }
+
     public static IndexEntry ofReindexedWrite(
             long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
         return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, storedMillis);
@@ -50,6 +59,10 @@ public record IndexEntry(
 
     private static long announcementTimestamp(long second, long epoch) {
         return (second + ANNOUNCEMENT_OFFSET_SECONDS) * MICROS_PER_SECOND + epoch % MICROS_PER_SECOND;
+    }
+
+    public boolean isErasure() {
+        return firstSequenceNr > lastSequenceNr;
     }
 
     public boolean isAnnouncement() {

@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Adds entries to the {@link EventIndex}. An entry is valid only if its second was still open after it was written;
@@ -92,6 +94,56 @@ public final class IndexWriter {
                 IndexEntry.ofReindexedWrite(
                         second, writeClock.persistenceId(), firstSequenceNr, lastSequenceNr, storedMillis),
                 0);
+    }
+
+    /**
+     * Adds an index entry for an erasure before the generation is marked as erased. No event of the next generation can
+     * precede the entry, even if this writer is stale: it closes the seconds before the entry's, and adds the entry only
+     * if the generation has not ended by then. The next generation's owner {@linkplain #skipClosedSeconds skips them}.
+     *
+     * @param canStillBeApplied reads whether the marking write can still succeed
+     */
+    public CompletableFuture<?> indexBeforeErasure(
+            WriteClock writeClock,
+            long highestSequenceNr,
+            long endSequenceNr,
+            long epoch,
+            Supplier<CompletableFuture<Boolean>> canStillBeApplied) {
+        return addErasure(
+                writeClock,
+                second -> IndexEntry.ofAnnouncedErasure(
+                        second, writeClock.persistenceId(), highestSequenceNr, endSequenceNr, epoch),
+                canStillBeApplied,
+                0);
+    }
+
+    /** Keeps the writes of an entity that was erased out of the closed seconds, whatever this node has cached. */
+    public CompletableFuture<?> skipClosedSeconds(WriteClock writeClock) {
+        return index.readLastClosedSecond(writeClock.entityType())
+                .thenApply(closed -> writeClock.assignIndexSecond(closed + 1));
+    }
+
+    private CompletableFuture<Boolean> addErasure(
+            WriteClock writeClock,
+            LongFunction<IndexEntry> entryOfSecond,
+            Supplier<CompletableFuture<Boolean>> canStillBeApplied,
+            int moveCount) {
+        String type = writeClock.entityType();
+        long second = chooseOpenSecond(writeClock, moveCount);
+        CompletableFuture<Boolean> earlierClosed =
+                getOrRefreshClosedSecondQuery(type).latestResult() >= second - 1
+                        ? completedFuture(true)
+                        : index.closeSecondsUpToOrFail(type, second - 1);
+        return earlierClosed.thenCompose(done -> canStillBeApplied.get()).thenCompose(isPossible -> {
+            if (!isPossible) {
+                return completedFuture(false);
+            }
+            return index.addOrFail(entryOfSecond.apply(second))
+                    .thenCompose(added -> getOrRefreshClosedSecondQuery(type).closed())
+                    .thenCompose(closed -> second > closed
+                            ? completedFuture(true)
+                            : addErasure(writeClock, entryOfSecond, canStillBeApplied, moveCount + 1));
+        });
     }
 
     private CompletableFuture<IndexEntry> add(WriteClock writeClock, IndexEntry entry, int moveCount) {
