@@ -40,6 +40,7 @@ class ApiTest {
             "dev.muster.runtime.api.Caller",
             "dev.muster.runtime.consumer.ConsumerKit",
             "dev.muster.runtime.consumer.ConsumerStatus",
+            "dev.muster.runtime.consumer.EntityErasure",
             "dev.muster.runtime.consumer.EventConsumer",
             "dev.muster.runtime.consumer.EventRef",
             "dev.muster.runtime.consumer.Sender",

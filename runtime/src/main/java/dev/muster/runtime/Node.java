@@ -19,6 +19,7 @@ import dev.muster.runtime.api.Api;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.consumer.ConsumerDefinition;
+import dev.muster.runtime.consumer.EntityErasure;
 import dev.muster.runtime.consumer.EventConsumer;
 import dev.muster.runtime.consumer.Sender;
 import dev.muster.runtime.consumer.Sql;
@@ -832,12 +833,34 @@ public final class Node implements AutoCloseable {
         }
 
         /**
+         * Like {@link #consumer(String, Class, BiConsumer)}, for a consumer that also follows erasures. Each erasure
+         * takes effect exactly once, after the entity's events and before those of a new entity with the same id.
+         * {@code onEvent} receives no gap for erased events.
+         *
+         * <pre>{@code
+         * .consumer("index", Order.class,
+         *         (event, to) -> to.send(Index.class, "all", new Index.Put(event.entityId(), event.event())),
+         *         (erasure, to) -> to.send(Index.class, "all", new Index.Remove(erasure.entityId())))
+         * }</pre>
+         *
+         * @param onEvent handles one event
+         * @param onErasure handles one erasure; it is called and retried like {@code onEvent}
+         */
+        public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
+                String name,
+                Class<E> type,
+                BiConsumer<? super EntityEvent<V>, ? super Sender> onEvent,
+                BiConsumer<? super EntityErasure, ? super Sender> onErasure) {
+            return addConsumer(ConsumerDefinition.<V>forEntities(name, type, onEvent, onErasure));
+        }
+
+        /**
          * Registers a consumer that projects the events of one entity type into an SQL database. The consumer's offset
          * is committed in the same transaction as its writes; see {@link Sql}.
          *
          * @param name the key under which the consumer's offsets are stored: 1 to 100 letters, digits, '_', '.' or '-'
          * @param type the entity type whose events are read, starting with the first stored event
-         * @param database the database, and the code that writes an event to it
+         * @param database the database, and the code that writes an event to it and optionally handles an erasure
          * @throws IllegalArgumentException if the name is invalid or already in use
          */
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
@@ -859,6 +882,28 @@ public final class Node implements AutoCloseable {
         public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
                 String name, Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
             return addConsumer(ConsumerDefinition.forFunction(name, type, function));
+        }
+
+        /**
+         * Like {@link #consumer(String, Class, Function)}, for a consumer that also follows erasures. Each erasure is
+         * delivered at least once, after the entity's events and never after an event of a new entity with the same id.
+         * {@code onEvent} receives no gap for erased events.
+         *
+         * <pre>{@code
+         * .consumer("search", Order.class,
+         *         event -> search.add(event.entityId(), event.key(), event.event()),
+         *         erasure -> search.deleteAll(erasure.entityId()))
+         * }</pre>
+         *
+         * @param onEvent handles one event, and returns a stage that completes when it is done
+         * @param onErasure handles one erasure; it is called and retried like {@code onEvent}
+         */
+        public <E extends EventSourcedEntity<E, S, V>, S, V> Builder consumer(
+                String name,
+                Class<E> type,
+                Function<? super EntityEvent<V>, ? extends CompletionStage<?>> onEvent,
+                Function<? super EntityErasure, ? extends CompletionStage<?>> onErasure) {
+            return addConsumer(ConsumerDefinition.<V>forFunction(name, type, onEvent, onErasure));
         }
 
         private Builder addConsumer(ConsumerDefinition<?> consumer) {

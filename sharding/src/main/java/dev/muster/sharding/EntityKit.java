@@ -164,6 +164,11 @@ public final class EntityKit<E extends Entity<E>> {
         return host.events();
     }
 
+    /** Returns how often the entity has been erased. Like {@link #events}, this processes nothing that is queued. */
+    public int erasureCount() {
+        return host.erasureCount();
+    }
+
     /**
      * Processes queued responses and pipe results, then returns all asks, tells and outbox messages that the entity has
      * sent to other entities so far, in order. Requests that it sent to itself, and messages that it

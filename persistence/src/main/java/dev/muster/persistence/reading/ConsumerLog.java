@@ -47,4 +47,9 @@ public interface ConsumerLog extends EventLog {
     default Duration stalledFor() {
         return Duration.ZERO;
     }
+
+    /** Returns whether a stream can contain items that another stream has delivered before the starting offset. */
+    default boolean repeatsEarlierItems() {
+        return false;
+    }
 }

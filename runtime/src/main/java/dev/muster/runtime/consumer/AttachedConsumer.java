@@ -1,6 +1,8 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.EntityEvent;
+import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
 import java.time.Duration;
@@ -10,14 +12,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
 
 /**
  * The runtime state of one consumer on a started node: its thread pool and its target. All
  * of the consumer's shares (partitions) on the node use the same instance. Thread safe.
  */
 final class AttachedConsumer<V> {
+    private static final Logger LOG = OneLineLogger.of(AttachedConsumer.class);
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(5);
 
     private final ConsumerDefinition<V> definition;
@@ -28,8 +33,15 @@ final class AttachedConsumer<V> {
     private final ConsumerTarget<V> target;
     private final LongAdder failureCount = new LongAdder();
     private final LongAdder skipCount = new LongAdder();
+    private final LongAdder erasureCount = new LongAdder();
+    private final AtomicBoolean hasLoggedLateErasureHandler = new AtomicBoolean();
 
     AttachedConsumer(ConsumerDefinition<V> definition, ConsumerHost host) {
+        if (definition.handlesErasures() && !host.supportsErasures()) {
+            throw new IllegalArgumentException("the consumer [" + definition.name()
+                    + "] handles erasures, which a custom EventLog cannot supply; remove the erasure handler, or"
+                    + " restore the default of the journal's event-log setting");
+        }
         this.definition = definition;
         this.host = host;
         this.typeName = host.storedName(definition.entityClass());
@@ -48,6 +60,27 @@ final class AttachedConsumer<V> {
 
     boolean sendsMessages() {
         return definition.sendsMessages();
+    }
+
+    boolean handlesErasures() {
+        return definition.handlesErasures();
+    }
+
+    /** Returns whether the consumer's offsets must stop a release that does not handle erasures. */
+    boolean marksOffsets() {
+        return handlesErasures() && !host.keepsRollback();
+    }
+
+    /** Logs, once, that a share has handled events before the consumer had an erasure handler. */
+    void logLateErasureHandler() {
+        if (hasLoggedLateErasureHandler.compareAndSet(false, true)) {
+            LOG.warn(
+                    "The consumer [{}] continues from offsets that may have passed erasures without handling them. If"
+                            + " entities of [{}] were erased before it had an erasure handler on all nodes, reset it"
+                            + " and rebuild its output",
+                    name(),
+                    typeName);
+        }
     }
 
     /** Returns the consumer's name and entity type, as in {@code bills|Order}. */
@@ -76,6 +109,10 @@ final class AttachedConsumer<V> {
         return skipCount;
     }
 
+    LongAdder erasureCount() {
+        return erasureCount;
+    }
+
     /** Returns the reports of the shares that reply in time, by share number. The stage does not fail. */
     CompletionStage<SortedMap<Integer, StatusReport>> collectAvailableReports(Duration timeout) {
         SortedMap<Integer, StatusReport> reports = new ConcurrentSkipListMap<>();
@@ -95,8 +132,16 @@ final class AttachedConsumer<V> {
     }
 
     /** Decodes a stored event. This runs user code, namely the event's constructor and its upcasts. */
-    @SuppressWarnings("unchecked") // An entity type with events of type V decodes only values of V.
+    @SuppressWarnings("unchecked") // An entity type decodes only values of V, and no user code sees an erasure as a V.
     EntityEvent<V> decode(EntityEvent<Object> stored) {
+        if (ErasureItems.isErasure(stored)) {
+            return (EntityEvent<V>) stored;
+        }
+        if (!stored.isGap() && stored.event() instanceof ConsumerLog.Undecodable damaged) {
+            throw new IllegalStateException(
+                    "the stored event cannot be deserialized: " + ConsumerFailures.describe(damaged.cause()),
+                    damaged.cause());
+        }
         return stored.map(event -> (V) host.decodeEvent(definition.entityClass(), event));
     }
 

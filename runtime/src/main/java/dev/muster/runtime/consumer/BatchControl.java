@@ -24,6 +24,8 @@ final class BatchControl {
 
     private final BooleanSupplier shouldStop;
     private final Duration timeLimit;
+    private final BooleanSupplier isStale;
+    private int highestIndex;
     private @Nullable EntityEvent<?> currentEvent;
     private @Nullable Thread callingThread;
     private @Nullable CompletableFuture<?> awaitedStage;
@@ -31,12 +33,26 @@ final class BatchControl {
     private @Nullable Runnable timeoutHook;
 
     BatchControl(BooleanSupplier shouldStop) {
-        this(shouldStop, FIRST_TIME_LIMIT);
+        this(shouldStop, () -> false, FIRST_TIME_LIMIT);
     }
 
-    BatchControl(BooleanSupplier shouldStop, Duration timeLimit) {
+    /** Creates a control whose batch also ends once its events have been in memory for too long. */
+    BatchControl(BooleanSupplier shouldStop, BooleanSupplier isStale, Duration timeLimit) {
         this.shouldStop = shouldStop;
+        this.isStale = isStale;
         this.timeLimit = timeLimit;
+    }
+
+    /**
+     * Returns whether the event at an index of the batch may start. Age does not stop the first event, or one that
+     * starts again after a rollback, because a slow consumer would then never advance.
+     */
+    synchronized boolean tryAdvanceTo(int index) {
+        if (shouldStop() || (index > highestIndex && isStale.getAsBoolean())) {
+            return false;
+        }
+        highestIndex = Math.max(highestIndex, index);
+        return true;
     }
 
     /** Returns how long the share lets a call run before it aborts it. */

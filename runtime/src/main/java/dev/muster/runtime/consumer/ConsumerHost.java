@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What consumers need from the node that runs them, which is a real node or a simulated one. */
 interface ConsumerHost {
-    /** A live stream of events and gaps, in their stored form. */
+    /** A live stream of events in their stored form, gaps and, on request, {@link ErasureItems}. */
     interface EventFeed {
         /**
          * Returns the next 1 to {@link ShareReader#MAX_BATCH_SIZE} elements. The previous stage must have completed.
@@ -40,6 +40,15 @@ interface ConsumerHost {
     /** Returns why a skip must not be stored now: a release that would ignore it is running or may come back. */
     Optional<String> whySkipsCannotBeStored();
 
+    /** Returns whether stored offsets must remain usable by the previous release of the application. */
+    boolean keepsRollback();
+
+    /** Returns whether the event log can deliver erasures at all. */
+    boolean supportsErasures();
+
+    /** Returns whether a new feed can repeat events that precede its starting offset. */
+    boolean repeatsEarlierEvents();
+
     /**
      * Returns the name under which the events of an entity class are stored.
      *
@@ -53,5 +62,10 @@ interface ConsumerHost {
      * Starts to read the events of a share after its stored offset. If the share has no layout yet, the feed contains
      * only the first event of the whole entity type.
      */
-    EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored);
+    EventFeed openFeed(
+            String typeName,
+            ShareId shareId,
+            @Nullable ShareLayout layout,
+            EventOffset stored,
+            boolean includesErasures);
 }

@@ -2,6 +2,8 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
@@ -12,7 +14,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -58,18 +62,23 @@ public final class ConsumerKit<E extends Entity<E>, V> {
     /** The id is random because the database may already contain the offsets of other kits. */
     private final ShareId shareId = new ShareId("kit|" + UUID.randomUUID(), 0);
 
-    private final List<EntityEvent<V>> eventLog = new ArrayList<>();
-    /** The number of events in the simulated event log, by persistence id. */
-    private final Map<String, Integer> eventCountsByEntity = new HashMap<>();
+    /** The simulated event log, by position. */
+    private final NavigableMap<Integer, EntityEvent<V>> eventLog = new TreeMap<>();
+
+    private final Map<String, Long> lastSequenceNrs = new HashMap<>();
+    private int lastPosition;
 
     private final List<Message> sent;
     private final ConsumerTarget<V> target;
+    private final boolean handlesErasures;
     private EventOffset currentOffset = EventOffset.START;
 
     /** Tasks for the calling thread, which replaces the consumer's thread pool. */
     private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
-    private ConsumerKit(Function<Executor, ConsumerTarget<V>> targetFactory, List<Message> sent) {
+    private ConsumerKit(
+            Function<Executor, ConsumerTarget<V>> targetFactory, List<Message> sent, boolean handlesErasures) {
+        this.handlesErasures = handlesErasures;
         this.target = targetFactory.apply(tasks::add);
         this.sent = sent;
     }
@@ -83,6 +92,24 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, BiConsumer<? super EntityEvent<V>, ? super Sender> function) {
+        return forEntities(function, false);
+    }
+
+    /**
+     * Like {@link #of(Class, BiConsumer)}, for a consumer that also handles erasures.
+     *
+     * @param onEvent called for each event
+     * @param onErasure called when {@link #read} finds that the entity was erased
+     */
+    public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
+            Class<E> type,
+            BiConsumer<? super EntityEvent<V>, ? super Sender> onEvent,
+            BiConsumer<? super EntityErasure, ? super Sender> onErasure) {
+        return forEntities(ErasureItems.<V>dispatch(onEvent, onErasure), true);
+    }
+
+    private static <E extends Entity<E>, V> ConsumerKit<E, V> forEntities(
+            BiConsumer<? super EntityEvent<V>, ? super Sender> function, boolean handlesErasures) {
         List<Message> sent = new ArrayList<>();
         Set<String> forwardedEventKeys = new HashSet<>();
         SequentialTarget.EventHandler<V> eventHandler = (batch, event) -> {
@@ -92,7 +119,7 @@ public final class ConsumerKit<E extends Entity<E>, V> {
             }
             return CompletableFuture.completedFuture(null);
         };
-        return new ConsumerKit<>(executor -> new SequentialTarget<>(executor, eventHandler), sent);
+        return new ConsumerKit<>(executor -> new SequentialTarget<>(executor, eventHandler), sent, handlesErasures);
     }
 
     /**
@@ -103,7 +130,8 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      * @param database the data source and the writer, from {@link Sql#in}
      */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(Class<E> type, Sql<V> database) {
-        return new ConsumerKit<>(executor -> new SqlTarget<>(executor, database), List.of());
+        return new ConsumerKit<>(
+                executor -> new SqlTarget<>(executor, database), List.of(), database.handlesErasures());
     }
 
     /**
@@ -114,44 +142,81 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      */
     public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
             Class<E> type, Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function) {
+        return forFunction(function, false);
+    }
+
+    /**
+     * Like {@link #of(Class, Function)}, for a consumer that also handles erasures.
+     *
+     * @param onEvent handles one event
+     * @param onErasure called when {@link #read} finds that the entity was erased
+     */
+    public static <E extends EventSourcedEntity<E, S, V>, S, V> ConsumerKit<E, V> of(
+            Class<E> type,
+            Function<? super EntityEvent<V>, ? extends CompletionStage<?>> onEvent,
+            Function<? super EntityErasure, ? extends CompletionStage<?>> onErasure) {
+        return forFunction(ErasureItems.<V>dispatch(onEvent, onErasure), true);
+    }
+
+    private static <E extends Entity<E>, V> ConsumerKit<E, V> forFunction(
+            Function<? super EntityEvent<V>, ? extends CompletionStage<?>> function, boolean handlesErasures) {
         return new ConsumerKit<>(
-                executor -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)), List.of());
+                executor -> new SequentialTarget<>(executor, (batch, event) -> function.apply(event)),
+                List.of(),
+                handlesErasures);
     }
 
     /**
      * Passes the events that an entity has stored since the last call to the consumer, and returns when all of them are
-     * handled. Each new event gets the entity's current virtual time as its timestamp.
+     * handled. Each new event gets the entity's current virtual time as its timestamp. If the entity was erased since the
+     * last call, a consumer that handles erasures first receives the latest erasure.
      *
      * @param entityKit the kit of the entity whose events to read
      * @throws IllegalStateException if the consumer fails. The exception contains the event's key and the cause, and
      *     the next call retries that event, as a node would
-     * @throws IllegalArgumentException if the entity has fewer events than at the last call because it was erased
+     * @throws IllegalArgumentException if the entity has fewer events than at the last call because it was erased,
+     *     and the consumer does not handle erasures
      */
-    @SuppressWarnings("unchecked") // An entity of class E stores only events of type V.
     public void read(EntityKit<E> entityKit) {
         String id = entityKit.persistenceId();
         List<Object> events = entityKit.events();
-        int knownCount = eventCountsByEntity.getOrDefault(id, 0);
+        long generationStart = handlesErasures ? entityKit.erasureCount() * JournalGenerations.SPAN : 0;
+        if (generationStart > lastSequenceNrs.getOrDefault(id, 0L)) {
+            eventLog.values().removeIf(item -> item.persistenceId().equals(id));
+            append(entityKit, generationStart, ConsumerLog.Erasure.INSTANCE);
+        }
+        int knownCount = (int) (lastSequenceNrs.getOrDefault(id, 0L) - generationStart);
         if (events.size() < knownCount) {
             throw new IllegalArgumentException("[" + id + "] had " + knownCount + " events but now has " + events.size()
-                    + ", so it was erased; create a new ConsumerKit");
+                    + ", so it was erased; add an erasure handler, or create a new ConsumerKit");
         }
         for (int index = knownCount; index < events.size(); index++) {
-            EventOffset offset = new EventOffset(Integer.toString(eventLog.size() + 1));
-            eventLog.add(new EntityEvent<>(id, index + 1L, entityKit.now(), offset, (V) events.get(index)));
+            append(entityKit, generationStart + index + 1, events.get(index));
         }
-        eventCountsByEntity.put(id, events.size());
         handlePendingEvents();
+    }
+
+    @SuppressWarnings("unchecked") // An entity of class E stores only values of V, and see ErasureItems.
+    private void append(EntityKit<E> entityKit, long sequenceNr, Object payload) {
+        EventOffset offset = new EventOffset(Integer.toString(++lastPosition));
+        eventLog.put(lastPosition, new EntityEvent<>(entityKit.persistenceId(), sequenceNr, entityKit.now(), offset, (V)
+                payload));
+        lastSequenceNrs.put(entityKit.persistenceId(), sequenceNr);
     }
 
     /**
      * Simulates a failover in which the consumer's node crashes before storing its offset and another node takes over.
      * A general consumer handles every event again. For an entity consumer or an SQL consumer, no event takes effect
-     * twice.
+     * twice. As on a node, erased events are gone, and an erasure is not repeated after a later event with its id.
      *
      * @throws IllegalStateException if the consumer fails; the exception contains the cause
      */
     public void restart() {
+        Set<String> seenIds = new HashSet<>();
+        eventLog.headMap(currentPosition(), true)
+                .descendingMap()
+                .values()
+                .removeIf(item -> !seenIds.add(item.persistenceId()) && ErasureItems.isErasure(item));
         currentOffset = EventOffset.START;
         handlePendingEvents();
     }
@@ -178,22 +243,29 @@ public final class ConsumerKit<E extends Entity<E>, V> {
                     "the consumer failed to read its offset: " + ConsumerFailures.describe(failed),
                     ConsumerFailures.unwrap(failed));
         }
-        int next = currentOffset.equals(EventOffset.START) ? 0 : Integer.parseInt(currentOffset.text());
-        while (next < eventLog.size()) {
-            List<EntityEvent<V>> events =
-                    List.copyOf(eventLog.subList(next, Math.min(eventLog.size(), next + ShareReader.MAX_BATCH_SIZE)));
+        for (List<EntityEvent<V>> events = nextBatch(); !events.isEmpty(); events = nextBatch()) {
             EventBatch<V> batch = new EventBatch<>(shareId, 0, ShareLayout.RANGES, currentOffset, events, control);
             ConsumerTarget.BatchOutcome batchOutcome = runTasksUntilDone(target.handleBatch(batch), control);
             currentOffset = batch.offsetAfter(batchOutcome.handledCount());
-            next += batchOutcome.handledCount();
             Throwable failure = batchOutcome.failure();
             if (failure != null) {
+                EntityEvent<V> failed = events.get(batchOutcome.handledCount());
                 throw new IllegalStateException(
-                        "the consumer failed to handle the event ["
-                                + eventLog.get(next).key() + "]: " + ConsumerFailures.describe(failure),
+                        "the consumer failed to handle the " + (ErasureItems.isErasure(failed) ? "erasure" : "event")
+                                + " [" + failed.key() + "]: " + ConsumerFailures.describe(failure),
                         failure);
             }
         }
+    }
+
+    private int currentPosition() {
+        return currentOffset.equals(EventOffset.START) ? 0 : Integer.parseInt(currentOffset.text());
+    }
+
+    private List<EntityEvent<V>> nextBatch() {
+        return eventLog.tailMap(currentPosition(), false).values().stream()
+                .limit(ShareReader.MAX_BATCH_SIZE)
+                .toList();
     }
 
     /** Runs the target's tasks on the current thread until the stage completes, and returns its result. */

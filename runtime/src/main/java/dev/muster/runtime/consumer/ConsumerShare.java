@@ -37,7 +37,8 @@ import org.slf4j.Logger;
  * </pre>
  *
  * <p>A pause or a shard hand-off halts the reader after the event in progress and holds the share in {@code READY}. In
- * that phase the share has read its next batch, so it can report its lag, but it handles no events.
+ * that phase the share has read its next batch, so it can report its lag, but it handles no events. It reads that
+ * batch again after a pause, because the events may have been erased since.
  *
  * <p>A failure stays in the status report until a retry gets past its cause: the target opens, the failing event is
  * handled, or the event log turns out to have no more events to handle.
@@ -92,7 +93,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
         /** Returns the reason together with the event's key. */
         String describe() {
-            return event.map(failed -> "Failed to handle the event [" + failed.key() + "]: " + reason)
+            return event.map(failed ->
+                            "Failed to handle the " + (failed.name().equals(ErasureItems.NAME) ? "erasure" : "event")
+                                    + " [" + failed.key() + "]: " + reason)
                     .orElse(reason);
         }
     }
@@ -334,6 +337,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private Effect<Void> setPaused(boolean isPaused) {
         if (reader != null) {
+            if (state().isPaused() && !isPaused) {
+                reader.discardFetchedEvents();
+            }
             reader.setHalted(isPaused || isDraining);
         }
         handleBatchIfReady(isPaused);
@@ -439,12 +445,16 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     private Effect<Void> onOpened(Opened opened) {
-        if (opened.attempt() == attempt) {
-            clearFailureFromPhase(Phase.OPENING);
-            readNextBatch();
-            publishReport();
+        if (opened.attempt() != attempt) {
+            return done();
         }
-        return done();
+        EventOffset replaced = requireReader().replacedOffset();
+        clearFailureFromPhase(Phase.OPENING);
+        readNextBatch();
+        publishReport();
+        return replaced == null
+                ? done()
+                : save(state().withOffset(replaced.text())).thenDone();
     }
 
     private void readNextBatch() {

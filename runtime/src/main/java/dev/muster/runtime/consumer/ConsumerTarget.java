@@ -28,8 +28,8 @@ interface ConsumerTarget<V> {
      */
     CompletionStage<EventOffset> readStartOffset(ShareId shareId, EventOffset shareOffset, BatchControl control);
 
-    /** Replaces {@link EventOffset#START} with the first offset of a layout, if the target stores offsets. */
-    CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset initialOffset, BatchControl control);
+    /** Replaces an offset with another form of the same position, if the target stores offsets. */
+    CompletionStage<?> replaceOffset(ShareId shareId, EventOffset from, EventOffset to, BatchControl control);
 
     /** Handles events in order until one fails or the batch must stop. The stage itself does not fail. */
     CompletionStage<BatchOutcome> handleBatch(EventBatch<V> batch);

@@ -262,6 +262,14 @@ public final class Consumers {
         return counts;
     }
 
+    /** Returns the number of erasures that were handled on this node, by consumer. */
+    public SortedMap<String, Long> erasureCountsByConsumer() {
+        SortedMap<String, Long> counts = new TreeMap<>();
+        consumersByName.forEach(
+                (name, consumer) -> counts.put(name, consumer.erasureCount().sum()));
+        return counts;
+    }
+
     List<StalledShare> localStalledShares() {
         List<StalledShare> stalled = new ArrayList<>();
         for (String name : names()) {

@@ -28,7 +28,7 @@ record EventBatch<V>(
     EventOffset offsetAfter(int count) {
         return count == 0
                 ? startOffset
-                : layout.toStoredOffset(events.get(count - 1).offset());
+                : layout.toStoredOffset(events.get(count - 1).offset(), ShareLayout.requiresErasures(startOffset));
     }
 
     BatchOutcome toOutcome(int handledCount, @Nullable Throwable failure) {

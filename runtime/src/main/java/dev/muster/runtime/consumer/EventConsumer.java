@@ -143,6 +143,8 @@ public final class EventConsumer {
      * call. The skip is stored, logged as a warning and counted, and it survives restarts and shard moves. A paused
      * consumer stays paused. After a {@link #reset}, the consumer receives the event again.
      *
+     * <p>An {@link EntityErasure} is skipped in the same way, which leaves the erased data in the consumer's output.
+     *
      * <p>An attempt that is in progress is interrupted, but may still take effect.
      *
      * @param entityId the id of the event's entity, without the type

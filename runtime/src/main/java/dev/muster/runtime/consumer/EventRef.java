@@ -6,8 +6,9 @@ package dev.muster.runtime.consumer;
  * @param entityType the name under which the entity's type is stored, such as {@code Order}
  * @param entityId the entity's id, without the type
  * @param sequenceNr the event's position in the entity's journal
- * @param name the name under which the event is stored, such as {@code Added}, or {@code (gap)} for the placeholder of
- *     deleted events
+ * @param name the name under which the event is stored, such as {@code Added}. It is {@code (gap)} for the placeholder
+ *     of deleted events, {@code (erasure)} for an {@link EntityErasure}, and {@code (damaged)} if the stored bytes
+ *     cannot be deserialized
  */
 public record EventRef(String entityType, String entityId, long sequenceNr, String name) {
     /**

@@ -6,6 +6,8 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.plugin.SliceStripe;
+import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -112,8 +114,19 @@ final class NodeConsumerHost implements ConsumerHost {
                 : Optional.empty();
     }
 
-    private boolean keepsRollback() {
+    @Override
+    public boolean keepsRollback() {
         return node.system().settings().config().getBoolean("muster.keep-rollback");
+    }
+
+    @Override
+    public boolean supportsErasures() {
+        return eventLog instanceof ConsumerLog;
+    }
+
+    @Override
+    public boolean repeatsEarlierEvents() {
+        return !(eventLog instanceof ConsumerLog own) || own.repeatsEarlierItems();
     }
 
     @Override
@@ -127,11 +140,19 @@ final class NodeConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored) {
-        Source<EntityEvent<Object>, NotUsed> entries = layout == null
-                ? eventLog.events(typeName, Slices.ALL, EventOffset.START)
-                : layout.readEvents(eventLog, typeName, shareId.index(), stored);
-        return new StreamFeed(entries.filter(entry -> entry.isGap() || sharding.isStoredEvent(entry.event()))
+    public EventFeed openFeed(
+            String typeName,
+            ShareId shareId,
+            @Nullable ShareLayout layout,
+            EventOffset stored,
+            boolean includesErasures) {
+        ConsumerLog.Selection selection = new ConsumerLog.Selection(
+                typeName,
+                layout == ShareLayout.RANGES ? Slices.share(shareId.index(), ShareId.SHARE_COUNT) : Slices.ALL,
+                layout == ShareLayout.STRIPES ? new SliceStripe(shareId.index(), ShareId.SHARE_COUNT) : SliceStripe.ALL,
+                includesErasures);
+        return new StreamFeed(follow(selection, layout == null ? EventOffset.START : layout.toLogOffset(stored))
+                .filter(this::isForConsumers)
                 .take(layout == null ? 1 : Long.MAX_VALUE)
                 .batchWeighted(
                         ShareReader.MAX_BATCH_SIZE,
@@ -141,6 +162,24 @@ final class NodeConsumerHost implements ConsumerHost {
                 .runWith(
                         Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                         node.system()));
+    }
+
+    private Source<EntityEvent<Object>, NotUsed> follow(ConsumerLog.Selection selection, EventOffset after) {
+        if (eventLog instanceof ConsumerLog own) {
+            return own.follow(selection, after);
+        }
+        SliceStripe stripe = selection.stripe();
+        return stripe.equals(SliceStripe.ALL)
+                ? eventLog.events(selection.entityType(), selection.slices(), after)
+                : eventLog.stripe(selection.entityType(), stripe.index(), stripe.count(), after);
+    }
+
+    /** Leaves out stored replies, messages and reminders. A damaged entry may have been an event, so it stays. */
+    private boolean isForConsumers(EntityEvent<Object> entry) {
+        return entry.isGap()
+                || sharding.isStoredEvent(entry.event())
+                || ErasureItems.isErasure(entry)
+                || entry.event() instanceof ConsumerLog.Undecodable;
     }
 
     private static long weightOf(EntityEvent<Object> entry) {

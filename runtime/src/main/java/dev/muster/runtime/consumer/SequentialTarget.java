@@ -32,7 +32,7 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
     }
 
     @Override
-    public CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset first, BatchControl control) {
+    public CompletionStage<?> replaceOffset(ShareId shareId, EventOffset from, EventOffset to, BatchControl control) {
         return CompletableFuture.completedFuture(null);
     }
 
@@ -57,7 +57,7 @@ final class SequentialTarget<V> implements ConsumerTarget<V> {
      */
     private void handleEventsFrom(EventBatch<V> batch, int startIndex, CompletableFuture<BatchOutcome> outcome) {
         int handledCount = startIndex;
-        while (handledCount < batch.events().size() && !batch.control().shouldStop()) {
+        while (handledCount < batch.events().size() && batch.control().tryAdvanceTo(handledCount)) {
             CompletableFuture<?> call = invokeHandler(batch, batch.events().get(handledCount));
             if (!call.isDone() || call.isCompletedExceptionally()) {
                 int index = handledCount;

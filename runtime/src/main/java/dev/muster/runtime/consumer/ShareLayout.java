@@ -1,23 +1,23 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.persistence.EntityEvent;
-import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.Slices;
-import org.apache.pekko.NotUsed;
-import org.apache.pekko.stream.javadsl.Source;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The way in which a consumer divides the slices of the event log among its shares. An offset is valid only for the
  * slices that it was read from, so every stored offset records its layout in a prefix. A release that supports only
  * {@link #RANGES} rejects the other prefix instead of skipping events.
+ *
+ * <p>In the same way, the offsets of a consumer that handles erasures have a mark, which stops a release without that
+ * handler from passing an erasure. The mark follows the prefix, so that such a release still votes for the right layout.
  */
 enum ShareLayout {
     /** Each share reads 64 adjacent slices. Consecutive entity ids end up in only a few shares. */
     RANGES(""),
     /** Each share reads every 16th slice, which spreads consecutive entity ids across all shares. */
     STRIPES("striped:");
+
+    private static final String ERASURES_MARK = "erasures:";
 
     private final String prefix;
 
@@ -33,20 +33,19 @@ enum ShareLayout {
         return stored.text().startsWith(STRIPES.prefix) ? STRIPES : RANGES;
     }
 
+    /** Returns whether only a definition that handles erasures may continue from a stored offset. */
+    static boolean requiresErasures(EventOffset stored) {
+        ShareLayout layout = fromStoredOffset(stored);
+        return layout != null && stored.text().startsWith(ERASURES_MARK, layout.prefix.length());
+    }
+
     /** Converts an offset of the event log to its stored form. */
-    EventOffset toStoredOffset(EventOffset logOffset) {
-        return new EventOffset(prefix + logOffset.text());
+    EventOffset toStoredOffset(EventOffset logOffset, boolean requiresErasures) {
+        return new EventOffset(prefix + (requiresErasures ? ERASURES_MARK : "") + logOffset.text());
     }
 
     EventOffset toLogOffset(EventOffset stored) {
-        return new EventOffset(stored.text().substring(prefix.length()));
-    }
-
-    Source<EntityEvent<Object>, NotUsed> readEvents(
-            EventLog eventLog, String entityType, int share, EventOffset stored) {
-        EventOffset after = toLogOffset(stored);
-        return this == STRIPES
-                ? eventLog.stripe(entityType, share, ShareId.SHARE_COUNT, after)
-                : eventLog.events(entityType, Slices.share(share, ShareId.SHARE_COUNT), after);
+        return new EventOffset(
+                stored.text().substring(prefix.length() + (requiresErasures(stored) ? ERASURES_MARK.length() : 0)));
     }
 }

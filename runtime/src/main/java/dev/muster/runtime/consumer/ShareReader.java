@@ -2,12 +2,14 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.runtime.consumer.ConsumerHost.EventFeed;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import dev.muster.sharding.bridge.StoredEventNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -24,9 +26,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A share without an offset has no {@link ShareLayout} yet. Its first read waits for any event of the entity type,
  * and its first {@code handleBatch} elects the layout. The layout is therefore never chosen before there is work or
  * while the share is paused, which lets a reset change it.
+ *
+ * <p>An event may be erased while it waits in this reader or in the buffers of its feed. The reader therefore discards
+ * both and reads again from its offset after a pause, and whenever it has kept the feed waiting for
+ * {@link #MAX_BUFFER_TIME} in total. The time in which it waits for the feed does not count, because the buffers are
+ * then empty.
  */
 final class ShareReader<V> {
     static final int MAX_BATCH_SIZE = 100;
+
+    static final Duration MAX_BUFFER_TIME = Duration.ofSeconds(5);
 
     private static final Duration ELECTION_RETRY_DELAY = Duration.ofMillis(200);
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -40,7 +49,15 @@ final class ShareReader<V> {
     private final CompletionStage<?> previousReaderIdle;
     private final CompletableFuture<Instant> closed = new CompletableFuture<>();
 
+    private final RecentSequenceNrs handled = new RecentSequenceNrs();
+
     private volatile boolean isHalted;
+    /** Whether the feed was opened before the end of a pause. */
+    private volatile boolean isFeedOutdated;
+    /** When the events of the current feed become too old to be handled. */
+    private volatile long staleAtNanos;
+
+    private volatile boolean hasReplacedOffset;
     private volatile boolean isDecoded;
     private volatile EventOffset offset;
     private volatile @Nullable ShareLayout layout;
@@ -76,21 +93,64 @@ final class ShareReader<V> {
     CompletionStage<?> open() {
         return previousReaderIdle
                 .thenCompose(idle -> consumer.target().readStartOffset(shareId, offset, control))
-                .thenAccept(from -> {
+                .thenCompose(from -> {
+                    ShareLayout storedLayout = ShareLayout.fromStoredOffset(from);
                     offset = from;
-                    layout = ShareLayout.fromStoredOffset(from);
-                    election.onOffsetRead(layout);
+                    layout = storedLayout;
+                    election.onOffsetRead(storedLayout);
+                    return storedLayout == null
+                            ? CompletableFuture.<Void>completedFuture(null)
+                            : updateErasuresMark(storedLayout, from);
                 });
+    }
+
+    /**
+     * Adds or removes the offset's mark at once, and not with the next event, because the share may move to a node of
+     * another release while it is idle.
+     */
+    private CompletionStage<Void> updateErasuresMark(ShareLayout storedLayout, EventOffset from) {
+        if (ShareLayout.requiresErasures(from) && !consumer.handlesErasures()) {
+            throw new IllegalStateException(
+                    "the consumer has handled erasures, but has no erasure handler on this node;"
+                            + " finish the rollout, restore the handler, or reset the consumer");
+        }
+        EventOffset position = storedLayout.toLogOffset(from);
+        EventOffset wanted = storedLayout.toStoredOffset(position, consumer.marksOffsets());
+        if (wanted.equals(from)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (consumer.marksOffsets() && !position.equals(EventOffset.START)) {
+            consumer.logLateErasureHandler();
+        }
+        return consumer.target().replaceOffset(shareId, from, wanted, control).thenRun(() -> {
+            offset = wanted;
+            layout = ShareLayout.fromStoredOffset(wanted);
+            hasReplacedOffset = true;
+        });
+    }
+
+    /** Returns the offset that the share must store after {@link #open}, or null if it has not changed. */
+    @Nullable
+    EventOffset replacedOffset() {
+        return hasReplacedOffset ? offset : null;
     }
 
     /** Waits for events, and returns the time at which the first one was stored. */
     CompletionStage<Instant> readBatch() {
+        if (isFeedOutdated || isStale()) {
+            cancelFeed();
+            pendingEvents = List.of();
+        }
         if (!pendingEvents.isEmpty()) {
             return CompletableFuture.completedFuture(storedTimeOrNow(pendingEvents.get(0)));
         }
         try {
             EventFeed events = getOrOpenFeed();
-            return events == null ? closed : events.nextBatch().thenApply(this::onBatchRead);
+            if (events == null) {
+                return closed;
+            }
+            long remainingNanos = staleAtNanos - host.platform().nanoTime();
+            return events.nextBatch().thenCompose(batch -> onBatchRead(batch, remainingNanos));
         } catch (RuntimeException failed) {
             return CompletableFuture.failedFuture(failed);
         }
@@ -98,14 +158,27 @@ final class ShareReader<V> {
 
     private synchronized @Nullable EventFeed getOrOpenFeed() {
         if (feed == null && !closed.isDone()) {
-            feed = host.openFeed(consumer.typeName(), shareId, layout, offset);
+            isFeedOutdated = false;
+            staleAtNanos = host.platform().nanoTime() + MAX_BUFFER_TIME.toNanos();
+            feed = host.openFeed(consumer.typeName(), shareId, layout, offset, consumer.handlesErasures());
         }
         return feed;
     }
 
-    private Instant onBatchRead(List<EntityEvent<Object>> batch) {
-        pendingEvents = batch;
-        return storedTimeOrNow(pendingEvents.get(0));
+    private CompletionStage<Instant> onBatchRead(List<EntityEvent<Object>> batch, long remainingNanos) {
+        staleAtNanos = host.platform().nanoTime() + remainingNanos;
+        List<EntityEvent<Object>> unhandled = handled.dropHandled(batch);
+        pendingEvents = unhandled;
+        return unhandled.isEmpty() ? readBatch() : CompletableFuture.completedFuture(storedTimeOrNow(unhandled.get(0)));
+    }
+
+    private boolean isStale() {
+        return host.platform().nanoTime() - staleAtNanos >= 0;
+    }
+
+    /** Makes the reader fetch again every event that it has not started. */
+    void discardFetchedEvents() {
+        isFeedOutdated = true;
     }
 
     /**
@@ -120,7 +193,7 @@ final class ShareReader<V> {
     CompletionStage<BatchOutcome> handleBatch(Duration timeLimit) {
         ShareLayout currentLayout = layout;
         isDecoded = false;
-        control = new BatchControl(this::shouldStop, timeLimit);
+        control = new BatchControl(() -> shouldStop() || isFeedOutdated, this::isStale, timeLimit);
         CompletionStage<BatchOutcome> outcome = CompletableFuture.completedFuture(control)
                 .thenComposeAsync(
                         batch -> currentLayout == null ? electLayout() : decodeAndHandle(currentLayout, batch),
@@ -135,10 +208,23 @@ final class ShareReader<V> {
      * Decodes the pending events and passes them to the target. If one cannot be decoded, the events before it are
      * handled first, so that the share stalls exactly at that event. A batch also ends before a skipped event, which
      * then forms a batch of its own and is never decoded.
+     *
+     * <p>Finally, a batch ends before anything that follows an erasure of the same entity id. The share stores its
+     * offset between two batches, so a crash cannot repeat the erasure once the new entity's events have started.
      */
     private CompletionStage<BatchOutcome> decodeAndHandle(ShareLayout currentLayout, BatchControl batchControl) {
+        if (batchControl.shouldStop()) {
+            return CompletableFuture.completedFuture(new BatchOutcome(0, null, null));
+        }
         List<EntityEvent<V>> events = new ArrayList<>();
+        Set<String> erasedIds = new HashSet<>();
         for (EntityEvent<Object> stored : pendingEvents) {
+            if (erasedIds.contains(stored.persistenceId())) {
+                break;
+            }
+            if (ErasureItems.isErasure(stored)) {
+                erasedIds.add(stored.persistenceId());
+            }
             if (skippedKeys.contains(stored.key())) {
                 if (events.isEmpty()) {
                     return skipEvent(
@@ -163,9 +249,6 @@ final class ShareReader<V> {
     }
 
     private CompletionStage<BatchOutcome> skipEvent(EventBatch<Object> batch) {
-        if (batch.control().shouldStop()) {
-            return CompletableFuture.completedFuture(batch.toOutcome(0, null));
-        }
         batch.control().beginEvent(batch.events().get(0));
         return consumer.target().storeAsHandled(batch).thenApply(stored -> batch.toOutcome(1, null));
     }
@@ -174,6 +257,15 @@ final class ShareReader<V> {
         EventOffset newOffset = batchOutcome.newOffset();
         if (newOffset != null) {
             offset = newOffset;
+        }
+        List<EntityEvent<Object>> finished = pendingEvents.subList(0, batchOutcome.handledCount());
+        if (host.repeatsEarlierEvents()) {
+            handled.addAll(finished);
+        }
+        for (EntityEvent<Object> item : finished) {
+            if (ErasureItems.isErasure(item) && !skippedKeys.contains(item.key())) {
+                consumer.erasureCount().increment();
+            }
         }
         pendingEvents = List.copyOf(pendingEvents.subList(batchOutcome.handledCount(), pendingEvents.size()));
         return batchOutcome;
@@ -203,11 +295,11 @@ final class ShareReader<V> {
      * start this share.
      */
     private CompletionStage<BatchOutcome> adoptLayout(ShareLayout elected) {
-        EventOffset first = elected.toStoredOffset(EventOffset.START);
+        EventOffset first = elected.toStoredOffset(EventOffset.START, consumer.marksOffsets());
         boolean isUnchanged = first.equals(EventOffset.START);
         CompletionStage<?> stored = isUnchanged
                 ? CompletableFuture.completedFuture(null)
-                : consumer.target().storeInitialOffset(shareId, first, control);
+                : consumer.target().replaceOffset(shareId, EventOffset.START, first, control);
         return stored.thenApply(done -> {
             cancelFeed();
             pendingEvents = List.of();
@@ -257,9 +349,21 @@ final class ShareReader<V> {
         String name = pendingEvents.stream()
                 .filter(stored -> stored.key().equals(event.key()))
                 .findFirst()
-                .map(stored -> stored.isGap() ? "(gap)" : StoredEventNames.nameOf(stored.event()))
+                .map(ShareReader::nameOf)
                 .orElse("");
         return new EventRef(consumer.typeName(), event.entityId(), event.sequenceNr(), name);
+    }
+
+    private static String nameOf(EntityEvent<Object> stored) {
+        if (stored.isGap()) {
+            return "(gap)";
+        }
+        if (ErasureItems.isErasure(stored)) {
+            return ErasureItems.NAME;
+        }
+        return stored.event() instanceof ConsumerLog.Undecodable
+                ? "(damaged)"
+                : StoredEventNames.nameOf(stored.event());
     }
 
     void abortWithTimeout(TimeoutException reason) {

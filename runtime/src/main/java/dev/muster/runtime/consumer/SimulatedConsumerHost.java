@@ -3,6 +3,7 @@ package dev.muster.runtime.consumer;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.foundation.threads.Platform;
@@ -40,8 +41,8 @@ final class SimulatedConsumerHost implements ConsumerHost {
                 + shareId.consumerKey().substring(0, shareId.consumerKey().indexOf('|')) + "]";
     }
 
-    static Selection stripeOf(String typeName, ShareId shareId) {
-        return new Selection(typeName, id -> shareIndexOf(id) == shareId.index());
+    static Selection stripeOf(String typeName, ShareId shareId, boolean includesErasures) {
+        return new Selection(typeName, id -> shareIndexOf(id) == shareId.index(), includesErasures);
     }
 
     static int shareIndexOf(String persistenceId) {
@@ -66,7 +67,7 @@ final class SimulatedConsumerHost implements ConsumerHost {
                 element.sequenceNr(),
                 element.storedAt(),
                 new EventOffset(Long.toString(element.ordinal())),
-                element.event());
+                element.isErasure() ? ConsumerLog.Erasure.INSTANCE : element.event());
     }
 
     SimulatedEventLog eventLog() {
@@ -118,6 +119,22 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     @Override
+    public boolean keepsRollback() {
+        return false;
+    }
+
+    @Override
+    public boolean supportsErasures() {
+        return true;
+    }
+
+    /** The duplicates of a simulation are injected faults, which must reach the consumer. */
+    @Override
+    public boolean repeatsEarlierEvents() {
+        return false;
+    }
+
+    @Override
     public String storedName(Class<?> entityClass) {
         return eventLog.storedName(entityClass);
     }
@@ -128,8 +145,15 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public EventFeed openFeed(String typeName, ShareId shareId, @Nullable ShareLayout layout, EventOffset stored) {
-        Selection selection = layout == null ? new Selection(typeName, id -> true) : stripeOf(typeName, shareId);
+    public EventFeed openFeed(
+            String typeName,
+            ShareId shareId,
+            @Nullable ShareLayout layout,
+            EventOffset stored,
+            boolean includesErasures) {
+        Selection selection = layout == null
+                ? new Selection(typeName, id -> true, includesErasures)
+                : stripeOf(typeName, shareId, includesErasures);
         SimulatedEventLog.Reader reader =
                 eventLog.open(labelOf(shareId), shareId.entityId(), selection, ordinalOf(stored));
         readers.put(shareId, reader);

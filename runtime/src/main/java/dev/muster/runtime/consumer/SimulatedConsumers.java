@@ -74,6 +74,7 @@ public final class SimulatedConsumers {
                 definition.name(),
                 definition.entityClass(),
                 definition.sendsMessages(),
+                definition.handlesErasures(),
                 (host, executor) ->
                         new ObservedTarget<>(definition.targetFactory().apply(host, executor), cluster, executor));
     }
@@ -99,25 +100,29 @@ public final class SimulatedConsumers {
             ConsumerDefinition<?> definition, SimulatedConsumerHost host, SimulatedCluster cluster) {
         String typeName = host.storedName(definition.entityClass());
         String consumerKey = ShareId.consumerKey(definition.name(), typeName);
-        Selection wholeType = new Selection(typeName, id -> true);
+        Selection wholeType = new Selection(typeName, id -> true, true);
         for (Element stored : host.eventLog().elementsAfter(wholeType, 0)) {
             // The consumer of an earlier release may have handled it.
             highestOffered.put(
                     new ShareId(consumerKey, SimulatedConsumerHost.shareIndexOf(stored.persistenceId())),
                     stored.ordinal());
-            activateShareOf(stored.persistenceId(), consumerKey, typeName, host);
+            activateShareOf(stored.persistenceId(), definition, typeName, host);
         }
         cluster.store().addJournalListener(persistenceId -> {
             if (host.isRunning() && wholeType.contains(persistenceId)) {
-                activateShareOf(persistenceId, consumerKey, typeName, host);
+                activateShareOf(persistenceId, definition, typeName, host);
             }
         });
     }
 
-    private void activateShareOf(String persistenceId, String consumerKey, String typeName, ConsumerHost host) {
+    private void activateShareOf(
+            String persistenceId, ConsumerDefinition<?> definition, String typeName, ConsumerHost host) {
+        String consumerKey = ShareId.consumerKey(definition.name(), typeName);
         ShareId shareId = new ShareId(consumerKey, SimulatedConsumerHost.shareIndexOf(persistenceId));
         if (!activatedShares.containsKey(shareId)) {
-            activatedShares.put(shareId, new Progress(SimulatedConsumerHost.stripeOf(typeName, shareId)));
+            activatedShares.put(
+                    shareId,
+                    new Progress(SimulatedConsumerHost.stripeOf(typeName, shareId, definition.handlesErasures())));
             Consumers.activateWithRetry(host, shareId);
         }
     }
@@ -137,7 +142,7 @@ public final class SimulatedConsumers {
         List<Element> unhandled = eventLog().elementsAfter(progress.events, progress.handledOrdinal);
         String state = unhandled.isEmpty()
                 ? " has not resumed its share " + shareId.index()
-                : " has not handled the event ["
+                : " has not handled the " + (unhandled.get(0).isErasure() ? "erasure" : "event") + " ["
                         + SimulatedConsumerHost.toEvent(unhandled.get(0)).key() + "]";
         Optional<String> failure = startedNodes.entrySet().stream()
                 .filter(started -> started.getKey().isRunning())
@@ -183,8 +188,9 @@ public final class SimulatedConsumers {
         }
 
         @Override
-        public CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset first, BatchControl control) {
-            return target.storeInitialOffset(shareId, first, control);
+        public CompletionStage<?> replaceOffset(
+                ShareId shareId, EventOffset from, EventOffset to, BatchControl control) {
+            return target.replaceOffset(shareId, from, to, control);
         }
 
         /**
@@ -236,6 +242,9 @@ public final class SimulatedConsumers {
         }
 
         private static String describeEvent(EntityEvent<?> event) {
+            if (ErasureItems.isErasure(event)) {
+                return "an erasure [" + event.key() + "]";
+            }
             return (event.isGap() ? "a gap" : event.event()) + " [" + event.key() + "]";
         }
 

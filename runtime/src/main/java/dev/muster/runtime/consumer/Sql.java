@@ -2,6 +2,7 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
 import java.sql.Connection;
+import java.util.Objects;
 import javax.sql.DataSource;
 
 /**
@@ -50,12 +51,28 @@ public final class Sql<V> {
         void write(EntityEvent<V> event, Connection connection) throws Exception;
     }
 
+    /** Deletes the rows of an erased entity. It is called like a {@link Writer}, and under the same rules. */
+    @FunctionalInterface
+    public interface Eraser {
+        /**
+         * Deletes everything that the writer has derived from the events of one entity. There may be nothing, if the
+         * entity was erased before its events were read.
+         *
+         * @param erasure identifies the entity
+         * @param connection the connection of the current transaction; see {@link Writer#write}
+         * @throws Exception to roll back the transaction and retry the erasure after a backoff
+         */
+        void erase(EntityErasure erasure, Connection connection) throws Exception;
+    }
+
     private final DataSource dataSource;
     private final Writer<V> writer;
+    private final boolean handlesErasures;
 
-    private Sql(DataSource dataSource, Writer<V> writer) {
+    private Sql(DataSource dataSource, Writer<V> writer, boolean handlesErasures) {
         this.dataSource = dataSource;
         this.writer = writer;
+        this.handlesErasures = handlesErasures;
     }
 
     /**
@@ -66,7 +83,22 @@ public final class Sql<V> {
      * @param writer writes each event
      */
     public static <V> Sql<V> in(DataSource dataSource, Writer<V> writer) {
-        return new Sql<>(dataSource, writer);
+        return new Sql<>(dataSource, writer, false);
+    }
+
+    /**
+     * Like {@link #in(DataSource, Writer)}, for a projection that also follows erasures. Each erasure takes effect
+     * exactly once, after the entity's events and before those of a new entity with the same id. The writer receives no
+     * gap for erased events.
+     *
+     * @param eraser deletes the rows of each erased entity
+     */
+    public static <V> Sql<V> in(DataSource dataSource, Writer<V> writer, Eraser eraser) {
+        return new Sql<>(dataSource, ErasureItems.dispatchSql(writer, Objects.requireNonNull(eraser, "eraser")), true);
+    }
+
+    boolean handlesErasures() {
+        return handlesErasures;
     }
 
     DataSource dataSource() {

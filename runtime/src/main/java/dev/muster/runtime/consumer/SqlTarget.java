@@ -92,12 +92,12 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     @Override
-    public CompletionStage<?> storeInitialOffset(ShareId shareId, EventOffset first, BatchControl control) {
+    public CompletionStage<?> replaceOffset(ShareId shareId, EventOffset from, EventOffset to, BatchControl control) {
         return runInTransactionAsync(control, tables -> {
             String consumer = tables.resolveConsumerKey(shareId.consumerKey());
             tables.claimShare(consumer, shareId.index());
-            new ShareOffsets(tables, consumer, shareId.index()).compareAndSetOffset(EventOffset.START, first);
-            return first;
+            new ShareOffsets(tables, consumer, shareId.index()).compareAndSetOffset(from, to);
+            return to;
         });
     }
 
@@ -175,7 +175,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
 
         control.runInterruptibly(() -> offsets.lockAndVerifyOffset(batch.startOffset()));
         int count = 0;
-        for (; count < batch.events().size() && !control.shouldStop(); count++) {
+        for (; count < batch.events().size() && control.tryAdvanceTo(count); count++) {
             try {
                 writeEvent(batch.events().get(count), handledEvents, guarded, control);
             } catch (Throwable failed) {

@@ -98,6 +98,11 @@ public final class NodeMetrics {
                 "Failing events that a consumer on this node was told to skip.",
                 "consumer",
                 node.consumers().skipCountsByConsumer());
+        add(
+                "muster_consumer_erasures_total",
+                "Erasures that a consumer on this node has handled.",
+                "consumer",
+                node.consumers().erasureCountsByConsumer());
         addJournalMetrics(JournalMetrics.of(node.system()));
         addJournalSize();
         add(

@@ -191,6 +191,41 @@ class ConsumerKitTest {
                 .withMessageContaining("[Order|ann] had 1 events but now has 0");
     }
 
+    @Test
+    void an_erasure_arrives_between_the_generations_and_a_restart_does_not_repeat_it_afterward() {
+        List<String> calls = new ArrayList<>();
+        ConsumerKit<Order, Order.Added> view = ConsumerKit.of(
+                Order.class,
+                event -> completedFuture(calls.add(event.key())),
+                erasure -> completedFuture(calls.add("erased " + erasure.key())));
+        ann.ask(new Order.Add(1));
+        view.read(ann);
+
+        ann.ask(new Order.Cancel());
+        ann.ask(new Order.Add(2));
+        view.read(ann);
+        view.restart();
+
+        assertThat(calls)
+                .containsExactly("Order|ann#1", "erased Order|ann#1048576", "Order|ann#1048577", "Order|ann#1048577");
+    }
+
+    @Test
+    void an_entity_consumer_sends_the_message_for_an_erasure_once_across_a_restart() {
+        ConsumerKit<Order, Order.Added> bills = ConsumerKit.of(
+                Order.class,
+                (event, to) -> {},
+                (erasure, to) -> to.send(Bill.class, erasure.entityId(), new Bill.Note("erased")));
+        ann.ask(new Order.Add(1));
+        ann.ask(new Order.Cancel());
+
+        bills.read(ann);
+        bills.restart();
+        bills.read(ann);
+
+        assertThat(bills.sent()).containsExactly(new Message(Bill.class, "ann", new Bill.Note("erased")));
+    }
+
     private static DataSource database(Path folder) throws SQLException {
         SQLiteDataSource database = new SQLiteDataSource();
         database.setUrl("jdbc:sqlite:" + folder.resolve("views.db"));

@@ -205,7 +205,7 @@ class SqlTargetTest {
     @Test
     void an_offset_with_a_missing_chunk_is_rejected() throws SQLException {
         get(one.readStartOffset(PART, EventOffset.START, UNLIMITED));
-        get(one.storeInitialOffset(PART, new EventOffset("7".repeat(3200)), UNLIMITED));
+        get(one.replaceOffset(PART, EventOffset.START, new EventOffset("7".repeat(3200)), UNLIMITED));
         try (Connection connection = database.getConnection()) {
             SqlConsumerContract.execute(connection, "DELETE FROM muster_consumer WHERE share = 2003");
         }

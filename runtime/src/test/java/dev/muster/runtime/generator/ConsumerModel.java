@@ -26,6 +26,7 @@ final class ConsumerModel {
     private final Subscription forwarding = new Subscription();
     private final Map<String, Input> messagesByKey = new HashMap<>();
     private final Address receiver;
+    final ProjectionModel projection;
 
     /** What one consumer has seen. */
     private static final class Subscription {
@@ -39,6 +40,7 @@ final class ConsumerModel {
         this.model = model;
         this.random = random;
         this.receiver = random.address();
+        this.projection = new ProjectionModel(model, random);
     }
 
     CompletionStage<?> consume(EntityEvent<Mark> event) {
@@ -108,9 +110,9 @@ final class ConsumerModel {
         subscription.seenUpTo.merge(id, event.sequenceNr(), Math::max);
     }
 
-    /** Returns the keys of the events that must still be consumed. */
+    /** Returns the keys of the events and erasures that must still be consumed. */
     List<String> unconsumedEvents() {
-        List<String> keys = new ArrayList<>();
+        List<String> keys = new ArrayList<>(projection.differences());
         for (EntityModel source : random.has(Feature.CONSUMERS) ? model.entities() : List.<EntityModel>of()) {
             String id = source.address.id();
             source.events.forEach((sequenceNr, attempt) -> {

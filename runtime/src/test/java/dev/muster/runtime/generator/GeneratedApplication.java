@@ -96,6 +96,9 @@ public final class GeneratedApplication implements GeneratedScenario {
             node.consumer("general", Journaled.class, consumers::consume);
             node.consumer("forwarding", Journaled.class, consumers::forward);
         }
+        if (ProjectionModel.isEnabled(random)) {
+            node.consumer("projection", Journaled.class, consumers.projection::write, consumers.projection::erase);
+        }
         if (random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX)) {
             // The limits of the outbox and the inbox are derived from the number of replies.
             node.settings(Map.of("muster.once.remember", "1m", "muster.once.most", random.pick(List.of(1, 2, 5, 100))));

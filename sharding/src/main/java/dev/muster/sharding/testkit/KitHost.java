@@ -290,6 +290,10 @@ public final class KitHost<E extends Entity<E>> {
         return findBehavior().map(EntityBehavior::state).orElseGet(store::state);
     }
 
+    public int erasureCount() {
+        return erasureCount;
+    }
+
     public List<Object> events() {
         return store.events();
     }

@@ -6,9 +6,11 @@ import dev.muster.sharding.core.storage.StoredDeliveryState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One node's access to the events in a {@link SimulatedStore}, under the rules of the real event logs. Events are read
  * in the order of their commits, and the last deleted event of an entity is replaced by a gap. Stored replies, messages
- * and reminders are not events.
+ * and reminders are not events. A reader that selects erasures gets them in place of the gaps that they cause.
  *
  * <p>A real log polls for new events. Here a commit wakes the readers up, so that idle time costs nothing. Not thread
  * safe.
@@ -34,17 +36,18 @@ public final class SimulatedEventLog {
      * An element of the log.
      *
      * @param ordinal its position in the log, which serves as an offset
-     * @param event the event in its stored form, or null for a gap
+     * @param event the event in its stored form, or null for a gap or an erasure
      */
     public record Element(
             long ordinal,
             String persistenceId,
             long sequenceNr,
             Instant storedAt,
-            @Nullable Object event) {}
+            @Nullable Object event,
+            boolean isErasure) {}
 
     /** The entities of one type whose persistence ids match a filter. */
-    public record Selection(String typeName, Predicate<String> filter) {
+    public record Selection(String typeName, Predicate<String> filter, boolean includesErasures) {
         public boolean contains(String persistenceId) {
             return persistenceId.startsWith(typeName + "|") && filter.test(persistenceId);
         }
@@ -70,22 +73,28 @@ public final class SimulatedEventLog {
         List<Element> elements = new ArrayList<>();
         cluster.store().dataOfType(selection.typeName()).forEach((id, data) -> {
             if (selection.filter().test(id)) {
+                NavigableMap<Long, Row> erasures =
+                        selection.includesErasures() ? data.erasures() : Collections.emptyNavigableMap();
+                erasures.values().stream()
+                        .filter(erasure -> erasure.ordinal() > ordinal)
+                        .forEach(erasure -> elements.add(toElement(id, erasure, null, true)));
                 data.lastDeletedEvent()
-                        .filter(deleted -> deleted.ordinal() > ordinal)
-                        .ifPresent(deleted -> elements.add(toElement(id, deleted, null)));
+                        .filter(deleted ->
+                                deleted.ordinal() > ordinal && erasures.higherKey(deleted.sequenceNr()) == null)
+                        .ifPresent(deleted -> elements.add(toElement(id, deleted, null, false)));
                 data.journal().descendingMap().values().stream()
                         .takeWhile(entry -> entry.ordinal() > ordinal)
                         .filter(entry -> !(entry.payload() instanceof StoredDeliveryState))
-                        .forEach(entry -> elements.add(toElement(id, entry, entry.payload())));
+                        .forEach(entry -> elements.add(toElement(id, entry, entry.payload(), false)));
             }
         });
         elements.sort(Comparator.comparingLong(Element::ordinal));
         return elements;
     }
 
-    private static Element toElement(String persistenceId, Row entry, @Nullable Object event) {
+    private static Element toElement(String persistenceId, Row entry, @Nullable Object event, boolean isErasure) {
         Instant storedAt = Instant.ofEpochMilli(entry.storedAt().toEpochMilli()); // The precision of the real stores.
-        return new Element(entry.ordinal(), persistenceId, entry.sequenceNr(), storedAt, event);
+        return new Element(entry.ordinal(), persistenceId, entry.sequenceNr(), storedAt, event, isErasure);
     }
 
     /**
@@ -158,11 +167,17 @@ public final class SimulatedEventLog {
                 batch.completeExceptionally(new IllegalStateException("injected fault: the store is unavailable"));
                 return;
             }
-            // Not empty, because a deletion leaves a gap at or after the position of each deleted event.
+            // Not empty, because a deletion leaves a gap or an erasure at or after the position of each deleted event.
             List<Element> elements = elementsAfter(selection, position).stream()
                     .limit(maxBatchSize)
                     .toList();
-            previousPosition = position;
+            // An erasure is repeated only while nothing has followed it, so never after an event of the next
+            // generation.
+            previousPosition = elements.subList(0, elements.size() - 1).stream()
+                    .filter(Element::isErasure)
+                    .mapToLong(Element::ordinal)
+                    .max()
+                    .orElse(position);
             position = elements.get(elements.size() - 1).ordinal();
             cluster.latencies().transmit("a batch of events for " + subject, participant, () -> {
                 if (isOpen()) {

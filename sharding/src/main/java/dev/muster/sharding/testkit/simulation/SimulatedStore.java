@@ -81,7 +81,7 @@ public final class SimulatedStore {
         memory.clear();
     }
 
-    /** Adds an action that receives the persistence id of each commit to the journal. */
+    /** Adds an action that receives the persistence id of each commit to the journal, and of each erasure. */
     public void addJournalListener(Consumer<String> listener) {
         journalListeners.add(listener);
     }
@@ -103,6 +103,7 @@ public final class SimulatedStore {
         return dataOf(persistenceId).deleteJournalTo(writer, sequenceNr).thenAccept(isErased -> {
             if (isErased && !isPatchLog(persistenceId)) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
+                journalListeners.forEach(listener -> listener.accept(persistenceId));
             }
         });
     }

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * through the production serializer on their way in. Not thread safe.
  */
 public final class StoredData {
+    private static final String ERASURE_LOG_PREFIX = "$erasures|";
+
     private final InMemoryStore memory;
     private final String persistenceId;
     private final InMemoryStore.Data data;
@@ -73,10 +75,23 @@ public final class StoredData {
             lastEvent.ifPresent(row -> lastDeletedEvent = row);
             if (isErasure) {
                 history.clear();
+                recordErasure(sequenceNr);
             }
             changeCount++;
             return isErasure;
         });
+    }
+
+    /** Appends to a journal of its own, so that the erasure gets a position in the order of all commits. */
+    private void recordErasure(long endSequenceNr) {
+        Journal log = memory.openJournal(ERASURE_LOG_PREFIX + persistenceId);
+        log.acquireFence(1).join();
+        log.append(List.of(new JournalEntry(endSequenceNr, "erasure", 0, ""))).join();
+    }
+
+    /** Returns the erasures of the journal, by the sequence numbers at which the generations ended. */
+    NavigableMap<Long, Row> erasures() {
+        return memory.dataOf(ERASURE_LOG_PREFIX + persistenceId).rows();
     }
 
     public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
