@@ -230,7 +230,7 @@ public final class EntityRegion implements EntityGateway {
     }
 
     HeldMessages newHeldMessages() {
-        return new HeldMessages(asks().budget(), heldMessageCounts);
+        return new HeldMessages(asks().budget(), asks().idempotentCalls(), heldMessageCounts);
     }
 
     void tick(long nowNanos) {

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -18,6 +19,7 @@ final class HeldMessages {
     private final Queue<RequestDelivery> handedBack = new ArrayDeque<>(0);
     private final Queue<RequestDelivery> unsent = new ArrayDeque<>();
     private final MemoryBudget budget;
+    private final IdempotentCalls calls;
     private final Counts ofType;
     private long unsentBytes;
 
@@ -32,7 +34,8 @@ final class HeldMessages {
         }
     }
 
-    HeldMessages(MemoryBudget budget, Counts ofType) {
+    HeldMessages(MemoryBudget budget, IdempotentCalls calls, Counts ofType) {
+        this.calls = calls;
         this.budget = budget;
         this.ofType = ofType;
     }
@@ -63,20 +66,28 @@ final class HeldMessages {
         handedBack.add(delivery);
     }
 
-    /** Discards the asks that are no longer waiting. */
+    /** Discards the asks that are no longer waiting. A returned idempotent request outlasts its attempt. */
     void removeFinished() {
-        removeIf(delivery -> delivery.replyTo().isFinished());
+        removeHandedBackIf(delivery -> delivery.replyTo().isFinished() && !calls.isAwaited(delivery));
+        removeUnsentIf(delivery -> delivery.replyTo().isFinished());
     }
 
-    /** Removes all requests and passes them on, in the order in which they were sent. */
+    /** Removes all requests and passes on those that are waiting, in the order in which they were sent. */
     void drainTo(Consumer<RequestDelivery> target) {
-        removeIf(delivery -> {
-            target.accept(delivery);
+        Consumer<RequestDelivery> renewing = calls.renewing(target);
+        removeHandedBackIf(delivery -> {
+            renewing.accept(delivery);
+            return true;
+        });
+        removeUnsentIf(delivery -> {
+            if (!delivery.replyTo().isFinished()) {
+                target.accept(delivery);
+            }
             return true;
         });
     }
 
-    private void removeIf(Predicate<RequestDelivery> tryTake) {
+    private void removeHandedBackIf(Predicate<RequestDelivery> tryTake) {
         for (int left = handedBack.size(); left > 0; left--) {
             RequestDelivery next = handedBack.remove();
             if (tryTake.test(next)) {
@@ -86,6 +97,9 @@ final class HeldMessages {
                 handedBack.add(next);
             }
         }
+    }
+
+    private void removeUnsentIf(Predicate<RequestDelivery> tryTake) {
         for (int left = unsent.size(); left > 0; left--) {
             RequestDelivery next = unsent.remove();
             if (tryTake.test(next)) {

@@ -55,18 +55,19 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
         RetryingAsk<R> call = new RetryingAsk<R>(
                 gateway.asks(),
                 timeout,
-                remaining -> target.askAttempt(
+                (remaining, send) -> target.askAttempt(
                         request,
                         remaining,
                         timeout.minusNanos(gateway.asks().platform().nanoTime() - startNanos)
                                 .minus(remaining),
                         sentKey,
-                        trace),
+                        trace,
+                        send),
                 activity);
         try {
             // The attempts keep the request and its encoded form.
             int bytes = CALL_BYTES + 2 * target.fixedBodyBytes();
-            return gateway.asks().startCharged(gateway, entity.id(), request.getClass(), bytes, call);
+            return gateway.asks().startCharged(gateway, entity.id(), request.getClass(), key, bytes, call);
         } catch (Overloaded noRoom) {
             return ShardedRef.failBeforeSending(noRoom, activity);
         }

@@ -263,6 +263,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         prepareRequests.removeIf(pending -> pending.replyTo().equals(prepare.replyTo()));
         prepareRequests.add(prepare);
         router.setHandOffInProgress(true);
+        host.setQuiescing(true);
         getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, TICK);
         applyOutputs(ownership.prepareHandOff(prepare.requester(), node.members(), System.nanoTime()));
     }
@@ -300,6 +301,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     public void onReopen(OwnershipOutput.Reopen output) {
         withdrawHandOff();
         router.setHandOffInProgress(false);
+        host.setQuiescing(false);
         LOG.info(
                 "[{}] abandoned the hand-off of shard [{}] and keeps serving it; nodes that had not "
                         + "flushed their messages: {}",

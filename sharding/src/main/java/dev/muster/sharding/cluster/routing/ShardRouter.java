@@ -211,7 +211,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             applyOutputs(route.onShardReleased(formerOwner, epoch, System.nanoTime())); // Its drain request was lost.
         }
         if (target != holdTarget) {
-            target.deliverHeld(delivery);
+            region.asks().idempotentCalls().renewing(target::deliverHeld).accept(delivery);
             return;
         }
         if (heldMessages.isEmpty()) {

@@ -35,6 +35,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
@@ -93,7 +94,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(request, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity);
+        return ask(request, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
     }
 
     @Override
@@ -112,7 +113,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(request, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity);
+        return ask(request, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
     }
 
     @Override
@@ -215,11 +216,17 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
      * Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity.
      *
      * @param forLaterAttempts the time that the caller has left after this attempt
+     * @param send sends the attempt; null for the usual route
      */
     <R> CompletionStage<R> askAttempt(
-            Request<E, R> request, Duration timeout, Duration forLaterAttempts, DeliveryKey key, String trace) {
+            Request<E, R> request,
+            Duration timeout,
+            Duration forLaterAttempts,
+            DeliveryKey key,
+            String trace,
+            @Nullable Consumer<RequestDelivery> send) {
         long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
-        return ask(request, timeout, (int) Math.max(0, laterMillis), key, trace, null);
+        return ask(request, timeout, (int) Math.max(0, laterMillis), key, trace, null, send);
     }
 
     private static void requireValidTimeout(Duration timeout) {
@@ -242,7 +249,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             int laterAttemptsMillis,
             @Nullable DeliveryKey key,
             String trace,
-            @Nullable ObservedActivity activity) {
+            @Nullable ObservedActivity activity,
+            @Nullable Consumer<RequestDelivery> send) {
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
@@ -260,7 +268,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = content.withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
-            if (sender == null) {
+            if (send != null) {
+                send.accept(delivery);
+            } else if (sender == null) {
                 send(delivery);
             } else {
                 sendOrDefer(sender, delivery, pending);

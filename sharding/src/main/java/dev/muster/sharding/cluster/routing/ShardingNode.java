@@ -23,6 +23,7 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.EndedAttempt;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -363,6 +364,9 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
             RequestDelivery delivery = request.isTell()
                     ? request.delivery().withReplyTo(router.region().tellRetrier())
                     : asks.takeBack(request.correlationId());
+            if (delivery == null && asks.idempotentCalls().isAwaited(request.delivery())) {
+                delivery = request.delivery().withReplyTo(EndedAttempt.INSTANCE);
+            }
             if (delivery != null) {
                 gracefulLeave.onRequestTakenBack();
                 router.takeBack(from, request.epoch(), delivery);

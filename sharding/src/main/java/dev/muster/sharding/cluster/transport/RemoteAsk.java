@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.concurrent.TimeUnit;
@@ -92,7 +93,8 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
 
     @Override
     public void handBack(int shard, long epoch, RequestDelivery delivery) {
-        if (isAnswered.compareAndSet(false, true)) {
+        // An attempt that has failed still marks the position of its idempotent request.
+        if (isAnswered.compareAndSet(false, true) || delivery.key() instanceof IdempotencyKey) {
             replyStream.enqueue(new StreamItem.HandedBack(shard, epoch, delivery.withoutContent(), correlationId));
         }
     }

@@ -149,6 +149,8 @@ public final class StreamItemCodec {
         if (request.isTell()) {
             WireFields.write(delivery.encodeRequest(protocols), out);
             writeTrace(delivery, out);
+        } else {
+            out.writeString(delivery.key() instanceof IdempotencyKey key ? key.text() : "");
         }
     }
 
@@ -160,8 +162,13 @@ public final class StreamItemCodec {
         long correlationId = in.readVarint();
         EncodedValue request =
                 correlationId == NO_CORRELATION_ID ? WireFields.readEncoded(in) : SettlementQueryKey.NO_REQUEST;
+        String keyText = correlationId == NO_CORRELATION_ID ? "" : WireFields.readName(in);
+        if (keyText.length() > IdempotencyKey.MAX_LENGTH) {
+            throw new MalformedFrameException("an idempotency key has " + keyText.length() + " characters");
+        }
+        IdempotencyKey key = keyText.isEmpty() ? null : new IdempotencyKey(keyText, 0);
         RequestDelivery delivery =
-                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end));
+                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, readTrace(in, end));
         return new StreamItem.HandedBack(shard, epoch, delivery, correlationId);
     }
 

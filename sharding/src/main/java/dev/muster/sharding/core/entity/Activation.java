@@ -329,7 +329,7 @@ public final class Activation extends EntityMailbox {
     /** Handles a message, unless it is a request that has to stay behind a blocked one. */
     private void handleInOrder(Object message) {
         InputQueue queue = queueIfPresent();
-        if (queue != null && queue.tryTick(message)) {
+        if (queue != null && queue.tryTick(message, shard().areSendersHolding())) {
             if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
                 requireInstance().getOrCreateRelay().sendPending();
             }

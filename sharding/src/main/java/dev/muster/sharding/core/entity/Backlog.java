@@ -228,6 +228,15 @@ final class Backlog {
         }
     }
 
+    /** Keeps the reserved positions, because their senders cannot send the next attempts now. */
+    void extendReservations(long nowNanos) {
+        for (Entry entry : byKey.values()) {
+            if (entry.isReserved) {
+                entry.expiresAtNanos = nowNanos + RESERVATION_NANOS;
+            }
+        }
+    }
+
     /** Starts the grace period before the shard moves. */
     void startHandOffGracePeriod(long nowNanos) {
         if (!isClosing) {
@@ -246,10 +255,13 @@ final class Backlog {
         return waiting;
     }
 
-    /** Offers each waiting request to {@code tryTake}, in order, and removes those that it has taken. */
+    /**
+     * Offers each waiting request to {@code tryTake}, in order, and removes those that it has taken. A reserved position
+     * is offered as the attempt that has failed.
+     */
     void removeIf(Predicate<RequestDelivery> tryTake) {
         for (Entry entry : List.copyOf(queue)) {
-            if (entry != running && !entry.isReserved && tryTake.test(entry.delivery)) {
+            if (entry != running && tryTake.test(entry.delivery)) {
                 remove(entry);
             }
         }

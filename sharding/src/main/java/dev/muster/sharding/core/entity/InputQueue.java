@@ -132,9 +132,12 @@ final class InputQueue {
     }
 
     /** Lets the backlog's time pass. Returns false for any message other than its tick. */
-    boolean tryTick(Object message) {
+    boolean tryTick(Object message, boolean areSendersHolding) {
         if (backlog == null || message != backlog) {
             return false;
+        }
+        if (areSendersHolding) {
+            backlog.extendReservations(nowNanos());
         }
         backlog.tick(nowNanos());
         scheduleTick(backlog);

@@ -19,6 +19,7 @@ final class ShardContext {
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
+    private volatile boolean isQuiescing;
     private volatile boolean isStopping;
     private volatile long stoppingSinceNanos;
     private volatile boolean isStopped;
@@ -60,6 +61,15 @@ final class ShardContext {
     void markStopping(long nowNanos) {
         stoppingSinceNanos = nowNanos;
         isStopping = true;
+    }
+
+    void setQuiescing(boolean isQuiescing) {
+        this.isQuiescing = isQuiescing;
+    }
+
+    /** Returns whether the senders are holding their requests, because a hand-off is being prepared or has begun. */
+    boolean areSendersHolding() {
+        return isQuiescing || isStopping;
     }
 
     void startHandBack(Predicate<RequestDelivery> tryHandBack) {

@@ -229,6 +229,11 @@ public final class ShardHost {
         command.refuse("its shard is moving; try again");
     }
 
+    /** Records that the senders have been asked to hold their requests for a hand-off, or that it was abandoned. */
+    public void setQuiescing(boolean isQuiescing) {
+        shard.setQuiescing(isQuiescing);
+    }
+
     /**
      * Passivates all entities after they have handled their queued messages. The owner actor then receives
      * {@link AllPassivated}.

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ActorSystem;
@@ -57,6 +58,7 @@ public final class AskRegistry implements Extension {
 
     private final AtomicLong retainedReplyBytes = new AtomicLong();
     private final RecentAsks recent = new RecentAsks();
+    private final IdempotentCalls idempotentCalls = new IdempotentCalls();
 
     /** The asks that were still pending at a sweep. This field and the next three are guarded by this object's lock. */
     private List<PendingAsk<?>> longRunning = new ArrayList<>();
@@ -223,13 +225,31 @@ public final class AskRegistry implements Extension {
      * @throws Overloaded if there is no room; nothing was started
      */
     public <R> CompletionStage<R> startCharged(
-            AskTarget target, String entityId, Class<?> requestClass, int bytes, RetryingAsk<R> call) {
+            AskTarget target,
+            String entityId,
+            Class<?> requestClass,
+            IdempotencyKey key,
+            int bytes,
+            RetryingAsk<R> call) {
         AskCharges.Holder holder = new AskCharges.Holder(target, entityId, requestClass);
         if (!charges.hasRoom(holder, bytes)) {
             throw new Overloaded(recordRefusal(target.protocol().name() + " [" + entityId + "]"));
         }
         charges.charge(holder, bytes);
-        return call.start(() -> charges.charge(holder, -bytes));
+        IdempotentCalls.Id id = new IdempotentCalls.Id(target.protocol().name(), entityId, key.text());
+        idempotentCalls.add(id, call);
+        return call.start(() -> {
+            idempotentCalls.remove(id, call);
+            charges.charge(holder, -bytes);
+        });
+    }
+
+    public IdempotentCalls idempotentCalls() {
+        return idempotentCalls;
+    }
+
+    Executor executor() {
+        return executor;
     }
 
     /** Counts an ask that has no room, and returns the message for its caller. */

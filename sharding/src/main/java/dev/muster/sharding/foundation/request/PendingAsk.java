@@ -180,6 +180,10 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         return requestClass == WatchKey.class;
     }
 
+    boolean wasParked() {
+        return wasParked;
+    }
+
     public Duration timeout() {
         return timeout;
     }

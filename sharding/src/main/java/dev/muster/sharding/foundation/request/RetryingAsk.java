@@ -10,7 +10,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,29 +27,39 @@ public final class RetryingAsk<R> {
     /** Longer timeouts could overflow the arithmetic on nanoseconds. */
     private static final Duration MAX_TOTAL_TIMEOUT = Duration.ofDays(36_500);
 
+    private static final int GIVEN_UP = -1;
+
     private final AskRegistry asks;
-    private final Function<Duration, CompletionStage<R>> sendAttempt;
+    private final Attempts<R> attempts;
     private final long deadlineNanos;
     private final Result<R> result;
-    /** Needs no synchronization, because attempts never overlap. */
-    private int failureCount;
-    /** The last failure that left it open whether the request was executed. */
-    private @Nullable Throwable lastAmbiguousFailure;
-    /** Whether the handler has run for an attempt, and has deferred a reply that never came. */
-    private boolean wasParked;
 
-    /**
-     * Creates an ask that retries for at most {@code totalTimeout}. {@code sendAttempt} makes one attempt with the
-     * timeout passed to it.
-     */
+    /** The number of the latest attempt. Only that one may be followed by another, or fail the ask. */
+    private final AtomicInteger latestAttempt = new AtomicInteger();
+
+    /** The last failure that left it open whether the request was executed. */
+    private volatile @Nullable Throwable lastAmbiguousFailure;
+
+    /** Whether the handler has run for an attempt, and has deferred a reply that never came. */
+    private volatile boolean wasParked;
+
+    /** Makes the attempts of one request. */
+    @FunctionalInterface
+    public interface Attempts<R> {
+        /**
+         * Starts an attempt.
+         *
+         * @param send sends it; null for the usual route
+         */
+        CompletionStage<R> start(Duration timeout, @Nullable Consumer<RequestDelivery> send);
+    }
+
+    /** Creates an ask that retries for at most {@code totalTimeout}. */
     public RetryingAsk(
-            AskRegistry asks,
-            Duration totalTimeout,
-            Function<Duration, CompletionStage<R>> sendAttempt,
-            @Nullable ObservedActivity activity) {
+            AskRegistry asks, Duration totalTimeout, Attempts<R> attempts, @Nullable ObservedActivity activity) {
         this.result = new Result<>(asks.platform(), activity);
         this.asks = asks;
-        this.sendAttempt = sendAttempt;
+        this.attempts = attempts;
         this.deadlineNanos = asks.platform().nanoTime() + clamp(totalTimeout).toNanos();
     }
 
@@ -59,7 +70,7 @@ public final class RetryingAsk<R> {
     }
 
     public CompletionStage<R> start() {
-        startAttempt();
+        startAttemptAfter(0);
         return result;
     }
 
@@ -74,47 +85,74 @@ public final class RetryingAsk<R> {
         }
     }
 
-    private void startAttempt() {
-        if (result.isDone()) { // The caller has canceled or completed it.
+    private void startAttemptAfter(int previous) {
+        // The caller may have canceled or completed the result.
+        if (!result.isDone() && latestAttempt.compareAndSet(previous, previous + 1)) {
+            startAttempt(null).whenComplete((reply, failure) -> onAttemptCompleted(previous + 1, reply, failure));
+        }
+    }
+
+    /**
+     * Cancels the current attempt, which must not be on its way to an entity, or ends the backoff. Passes a new attempt
+     * to {@code send}, unless the ask has ended. The caller may hold a lock, so the outcome is handled on another thread.
+     */
+    void renewAttempt(Consumer<RequestDelivery> send) {
+        int number = latestAttempt.updateAndGet(latest -> latest == GIVEN_UP ? latest : latest + 1);
+        if (number == GIVEN_UP || result.isDone()) {
             return;
         }
+        if (result.currentAttempt instanceof PendingAsk<?> replaced) {
+            if (replaced.wasParked()) {
+                wasParked = true;
+            }
+            replaced.cancel(false);
+        }
+        startAttempt(send)
+                .whenCompleteAsync((reply, failure) -> onAttemptCompleted(number, reply, failure), asks.executor());
+    }
+
+    private CompletionStage<R> startAttempt(@Nullable Consumer<RequestDelivery> send) {
         Duration remaining =
                 Duration.ofNanos(Math.max(1, deadlineNanos - asks.platform().nanoTime()));
         CompletionStage<R> attempt =
-                sendAttempt.apply(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT);
+                attempts.start(remaining.compareTo(MAX_ATTEMPT_TIMEOUT) < 0 ? remaining : MAX_ATTEMPT_TIMEOUT, send);
         result.currentAttempt = attempt;
-        attempt.whenComplete(this::onAttemptCompleted);
+        return attempt;
     }
 
     @SuppressWarnings("NullAway") // The reply is null only if its type is Void.
-    private void onAttemptCompleted(@Nullable R reply, @Nullable Throwable failure) {
-        if (result.currentAttempt instanceof ObservedReply<?> attempt) {
-            result.setReplyBytes(attempt.replyBytes());
+    private void onAttemptCompleted(int number, @Nullable R reply, @Nullable Throwable failure) {
+        if (number == latestAttempt.get()) {
+            if (result.currentAttempt instanceof ObservedReply<?> attempt) {
+                result.setReplyBytes(attempt.replyBytes());
+            }
+            result.currentAttempt = null;
         }
-        result.currentAttempt = null;
         if (failure == null) {
             result.complete(reply);
             return;
         }
-        failureCount++;
         if (isAmbiguous(failure)) {
             lastAmbiguousFailure = failure;
         } else if (failure instanceof EntityException typed && typed.outcome() == RequestOutcome.UNKNOWN) {
             wasParked = true; // No other failure with an unknown outcome is retried.
         }
         long delayNanos = AskBackoff.delayNanos(
-                failureCount,
+                number,
                 deadlineNanos - asks.platform().nanoTime(),
                 asks.platform().random().nextDouble());
         if (!isRetryable(failure) || delayNanos == AskBackoff.NO_RETRY) {
-            giveUp(failure);
+            giveUp(number, failure);
         } else {
-            asks.schedule(delayNanos, this::startAttempt, () -> giveUp(failure));
+            asks.schedule(delayNanos, () -> startAttemptAfter(number), () -> giveUp(number, failure));
         }
     }
 
     /** Fails the ask. A failure that describes only the last attempt must not hide that an earlier one may have run. */
-    private void giveUp(Throwable lastFailure) {
+    private void giveUp(int number, Throwable lastFailure) {
+        if (!latestAttempt.compareAndSet(number, GIVEN_UP)) {
+            return;
+        }
         Throwable ambiguous = lastAmbiguousFailure;
         if (ambiguous != null && !isAmbiguous(lastFailure) && !coversEarlierAttempts(lastFailure)) {
             ambiguous.addSuppressed(lastFailure);

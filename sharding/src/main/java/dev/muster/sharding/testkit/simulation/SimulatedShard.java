@@ -108,6 +108,9 @@ public final class SimulatedShard {
     }
 
     private boolean takeBack(RequestDelivery delivery) {
+        if (delivery.replyTo().isFinished()) { // The senders here do not hold their requests, or renew their attempts.
+            return false;
+        }
         ShardingStats.of(node.system()).handedBackRequests.increment();
         return handedBack.add(delivery);
     }

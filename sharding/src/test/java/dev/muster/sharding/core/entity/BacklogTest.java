@@ -11,7 +11,9 @@ import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -94,6 +96,20 @@ class BacklogTest {
 
         assertThat(pollAt(4 * SECOND)).isSameAs(retry);
         assertThat(pollAt(4 * SECOND)).isSameAs(later);
+    }
+
+    @Test
+    void a_reserved_position_lasts_until_it_is_handed_back_ahead_of_later_requests() {
+        RequestDelivery attempt = blocked(once("Close"));
+        RequestDelivery later = add(tell("Add"), 0);
+        pollAt(3 * SECOND);
+        List<RequestDelivery> handedBack = new ArrayList<>();
+
+        backlog.extendReservations(10 * SECOND);
+        assertThat(pollAt(10 * SECOND)).isNull();
+        backlog.removeIf(handedBack::add);
+
+        assertThat(handedBack).containsExactly(attempt, later);
     }
 
     @Test

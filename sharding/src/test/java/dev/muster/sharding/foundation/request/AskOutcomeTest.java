@@ -147,7 +147,8 @@ class AskOutcomeTest {
         CompletionStage<String> ask = new RetryingAsk<String>(
                         AskRegistry.of(stopping),
                         LONG,
-                        timeout -> attempts.incrementAndGet() == 1 ? CompletableFuture.failedFuture(ambiguous) : second,
+                        (timeout, send) ->
+                                attempts.incrementAndGet() == 1 ? CompletableFuture.failedFuture(ambiguous) : second,
                         null)
                 .start();
         await().atMost(LONG).until(() -> attempts.get() == 2);
@@ -218,7 +219,8 @@ class AskOutcomeTest {
 
     private static CompletionStage<String> retry(Throwable... failures) {
         Queue<Throwable> remaining = new ArrayDeque<>(List.of(failures));
-        return new RetryingAsk<String>(asks, LONG, timeout -> CompletableFuture.failedFuture(remaining.remove()), null)
+        return new RetryingAsk<String>(
+                        asks, LONG, (timeout, send) -> CompletableFuture.failedFuture(remaining.remove()), null)
                 .start();
     }
 
