@@ -24,6 +24,7 @@ import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
 import dev.muster.benchmarks.overload.OverloadBenchmark;
 import dev.muster.benchmarks.pages.WebEndpointBenchmark;
+import dev.muster.benchmarks.postgresql.PageAccessBenchmark;
 import dev.muster.benchmarks.postgresql.PostgresqlStoreBenchmark;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.HostNoiseMonitor;
@@ -58,6 +59,10 @@ public final class Bench {
             "postgresql",
             "event writes on PostgreSQL compared with one unfenced INSERT per commit",
             PostgresqlStoreBenchmark::run);
+    private static final Case PG_PAGES = new Case(
+            "pg-pages",
+            "page accesses per operation on PostgreSQL, as tables grow and beside an old snapshot",
+            PageAccessBenchmark::run);
     private static final Case WORKFLOWS =
             new Case("workflows", "workflows on PostgreSQL compared with DBOS and Temporal", WorkflowBenchmark::run);
     private static final List<Case> CASES = List.of(
@@ -91,6 +96,7 @@ public final class Bench {
                     "event writes and recovery on SQLite, followed by the postgresql case",
                     SqliteStoreBenchmark::run),
             POSTGRESQL,
+            PG_PAGES,
             WORKFLOWS,
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
@@ -159,7 +165,7 @@ public final class Bench {
         if (cases.size() > 1) {
             Optional<String> unavailable = PostgresqlServer.unavailableReason();
             if (unavailable.isPresent()) {
-                for (Case skipped : List.of(POSTGRESQL, WORKFLOWS)) {
+                for (Case skipped : List.of(POSTGRESQL, PG_PAGES, WORKFLOWS)) {
                     if (cases.remove(skipped)) {
                         System.err.println(
                                 "muster bench: skipping the " + skipped.name() + " case: " + unavailable.get());
