@@ -54,12 +54,9 @@ enum AcquireJournalFences implements Operation<AcquireJournalFences.Claim, Acqui
     static JournalFence openWithoutFence(Session session, String persistenceId) throws SQLException {
         Claim claim = Claim.of(persistenceId, persistenceId);
         // Reading first avoids waiting for a locked row, which would delay all recoveries.
-        List<JournalFence> existing = session.list(
-                "SELECT key, epoch, owner, last_nr FROM muster.entity WHERE id = ?",
-                List.of(claim.id()),
-                row -> JournalFence.read(row.getLong("key"), row));
-        if (!existing.isEmpty()) {
-            return existing.get(0);
+        JournalFence existing = JournalFence.find(session, claim.id());
+        if (existing != null) {
+            return existing;
         }
         return session.list(
                         """

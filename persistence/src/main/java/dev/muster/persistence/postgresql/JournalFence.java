@@ -2,8 +2,10 @@ package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.plugin.LostWritesException;
+import dev.muster.persistence.postgresql.connection.Session;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,18 @@ import org.jspecify.annotations.Nullable;
  * @param lastNr the highest sequence number that the writer has seen committed
  */
 record JournalFence(long key, long epoch, long owner, long lastNr) {
+    /**
+     * Returns an entity's row as it is, or null if it has none. The query is that of {@code entity_with_id}, which
+     * version 1 of the schema lacks.
+     */
+    static @Nullable JournalFence find(Session session, byte[] id) throws SQLException {
+        List<JournalFence> found = session.list(
+                "SELECT key, epoch, owner, last_nr FROM muster.entity WHERE id >= ? AND id <= ? ORDER BY id DESC LIMIT 1",
+                List.of(id, id),
+                row -> read(row.getLong("key"), row));
+        return found.isEmpty() ? null : found.get(0);
+    }
+
     /** Reads the columns epoch, owner and last_nr of a row, which are null if the entity is missing. */
     static JournalFence read(long key, ResultSet row) throws SQLException {
         return new JournalFence(key, row.getLong("epoch"), row.getLong("owner"), row.getLong("last_nr"));

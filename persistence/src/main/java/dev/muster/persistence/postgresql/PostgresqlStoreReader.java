@@ -78,14 +78,11 @@ final class PostgresqlStoreReader extends StoreReader {
 
     @Override
     public long readHighestSequenceNr(String persistenceId) {
-        List<Object> id = List.of((Object) RowFormat.encodeId(persistenceId));
-        return await(context.database()
-                .reads()
-                .run(session -> session.list(
-                                "SELECT coalesce(max(last_nr), 0) FROM muster.entity WHERE id = ?",
-                                id,
-                                row -> row.getLong(1))
-                        .get(0)));
+        byte[] id = RowFormat.encodeId(persistenceId);
+        return await(context.database().reads().run(session -> {
+            JournalFence stored = JournalFence.find(session, id);
+            return stored == null ? 0L : stored.lastNr();
+        }));
     }
 
     @Override

@@ -87,7 +87,8 @@ class PostgresqlNumberingTest {
         client.run("BEGIN");
         client.advanceLog();
 
-        assertThat(client.value("SELECT pg_current_xact_id_if_assigned() IS NULL")).isEqualTo("t");
+        assertThat(client.value("SELECT pg_current_xact_id_if_assigned() IS NULL"))
+                .isEqualTo("t");
     }
 
     @Test
@@ -173,7 +174,8 @@ class PostgresqlNumberingTest {
         client.advanceLog();
 
         assertThat(settled).isPositive();
-        assertThat(client.value("SELECT count(*), max(position) FROM muster.log")).isEqualTo("10800 10800");
+        assertThat(client.value("SELECT count(*), max(position) FROM muster.log"))
+                .isEqualTo("10800 10800");
     }
 
     private SqlClient beginWrite(int batches) {

@@ -40,7 +40,8 @@ class PostgresqlWriteFunctionsTest {
         assertThat(createState("A|1", 7, WAKEUP)).isEqualTo("t");
 
         assertThat(client.run(EVENTS)).containsExactly("1 1 wake");
-        assertThat(client.value("SELECT muster.write_state(WRITER, 'A|1', 7, 2, 1, 0, 'b')")).isEqualTo("t");
+        assertThat(client.value("SELECT muster.write_state(WRITER, 'A|1', 7, 2, 1, 0, 'b')"))
+                .isEqualTo("t");
     }
 
     @Test
@@ -50,7 +51,8 @@ class PostgresqlWriteFunctionsTest {
 
         assertThat(client.run(EVENTS)).containsExactly("1 1 wake", "2 1 by7", "2 2 reply");
         assertThat(client.run("SELECT keys, nrs, slices FROM muster.pending")).containsExactly("{2} {1} {9}");
-        assertThat(client.value("SELECT muster.append_event(WRITER, 2, 7, 2, 3, true, 'b')")).isEqualTo("t");
+        assertThat(client.value("SELECT muster.append_event(WRITER, 2, 7, 2, 3, true, 'b')"))
+                .isEqualTo("t");
     }
 
     @Test
@@ -113,8 +115,10 @@ class PostgresqlWriteFunctionsTest {
         }
         client.advanceLog();
 
-        assertThat(client.number("SELECT muster.prune_state_log('A', now() - interval '1 day', 2)")).isZero();
-        assertThat(client.number("SELECT muster.prune_state_log('A', 'infinity', 2)")).isEqualTo(2);
+        assertThat(client.number("SELECT muster.prune_state_log('A', now() - interval '1 day', 2)"))
+                .isZero();
+        assertThat(client.number("SELECT muster.prune_state_log('A', 'infinity', 2)"))
+                .isEqualTo(2);
 
         assertThat(client.run(CHANGES)).containsExactly("B|1 1 f", "A|3 1 f");
         assertThat(client.run("SELECT pruned_to FROM muster.logged_state_type ORDER BY type"))
@@ -122,8 +126,8 @@ class PostgresqlWriteFunctionsTest {
     }
 
     private String createState(String id, long owner, String wakeup) {
-        return client.value(
-                "SELECT muster.create_state(WRITER, '{}', '{}', '%s', %d, %d, 0, 'a', %s)".formatted(id, owner, owner, wakeup));
+        return client.value("SELECT muster.create_state(WRITER, '{}', '{}', '%s', %d, %d, 0, 'a', %s)"
+                .formatted(id, owner, owner, wakeup));
     }
 
     private String createJournal(long owner, String wakeup) {

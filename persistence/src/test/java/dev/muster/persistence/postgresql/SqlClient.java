@@ -76,7 +76,11 @@ final class SqlClient implements AutoCloseable {
                 .filter(line -> line.contains("Buffers:"))
                 .findFirst()
                 .orElseThrow();
-        return PAGE_COUNT.matcher(buffers).results().mapToLong(match -> Long.parseLong(match.group(1))).sum();
+        return PAGE_COUNT
+                .matcher(buffers)
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .sum();
     }
 
     /** Polls until everything that has committed has a position. */

@@ -28,12 +28,15 @@ BEGIN
         is_erasure := tos[i] > 0 AND tos[i] % 1048576 = 0;
         IF is_erasure THEN
             -- Unlike the weaker lock, this one excludes a transaction that is saving a snapshot.
-            SELECT * INTO held FROM muster.entity e WHERE e.key = entity_keys[i] FOR UPDATE SKIP LOCKED;
+            SELECT * INTO held FROM muster.entity e
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(entity_keys[i]) f) FOR UPDATE SKIP LOCKED;
         ELSE
-            SELECT * INTO held FROM muster.entity e WHERE e.key = entity_keys[i] FOR NO KEY UPDATE SKIP LOCKED;
+            SELECT * INTO held FROM muster.entity e
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(entity_keys[i]) f)
+            FOR NO KEY UPDATE SKIP LOCKED;
         END IF;
         IF NOT FOUND THEN
-            CONTINUE WHEN EXISTS (SELECT FROM muster.entity e WHERE e.key = entity_keys[i]);
+            CONTINUE WHEN EXISTS (SELECT FROM muster.entity_with_key(entity_keys[i]));
         END IF;
         SELECT * INTO unfinished FROM muster.deletion d WHERE d.key = held.key;
         -- Starting above the rows that are gone avoids their dead versions, which an old snapshot keeps in the index.
@@ -50,7 +53,7 @@ BEGIN
                      WHERE v.key = held.key AND v.nr > held.deleted_to AND v.nr <= high AND v.is_event
                      ORDER BY v.nr DESC LIMIT 1),
                     e.last_deleted_event)
-            WHERE e.key = held.key;
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(held.key) f);
         ELSE
             is_erasure := false;
         END IF;
@@ -115,9 +118,10 @@ BEGIN
         IF type_end > 2 AND substring(journal_id FROM type_end - 2 FOR 2) = '#2' THEN
             journal_id := overlay(journal_id PLACING ''::bytea FROM type_end - 2 FOR 2);
         END IF;
-        PERFORM FROM muster.entity WHERE id = journal_id FOR KEY SHARE;
+        -- Scans as entity_with_id does. Selecting by ctid could miss a row that is being updated.
+        PERFORM FROM muster.entity WHERE id >= journal_id AND id <= journal_id ORDER BY id DESC LIMIT 1 FOR KEY SHARE;
         -- A second statement sees an erasure that committed while the first one waited.
-        CONTINUE WHEN min_nrs[i] < (SELECT deleted_to - deleted_to % 1048576 FROM muster.entity WHERE id = journal_id);
+        CONTINUE WHEN min_nrs[i] < (SELECT deleted_to - deleted_to % 1048576 FROM muster.entity_with_id(journal_id));
         INSERT INTO muster.snapshot VALUES (ids[i], min_nrs[i], min_millis[i], bodies[i])
         ON CONFLICT (id, nr) DO UPDATE SET stored_millis = excluded.stored_millis, body = excluded.body;
     END LOOP;

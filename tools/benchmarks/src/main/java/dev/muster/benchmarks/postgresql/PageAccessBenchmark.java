@@ -32,27 +32,6 @@ public final class PageAccessBenchmark {
     private static final String REQUESTS =
             "query LIKE '%muster.%' AND query NOT LIKE '%muster.sweep_log%' AND NOT " + POLLS;
 
-    /** Copies the bodies that {@link StoreOperations} has stored first. The parameters are the range of numbers. */
-    private static final String FILL = """
-            BEGIN;
-            SELECT FROM muster.log_cursor WHERE name = 'head' FOR UPDATE;
-            INSERT INTO muster.entity (key, epoch, owner, last_nr, slice, id, type)
-            SELECT 1000000000 + n, 1, 1, 1, 0, ('Filled|' || lpad(n::text, 9, '0'))::bytea, 'Filled' FROM generate_series(%1$d, %2$d) n;
-            INSERT INTO muster.event (key, nr, is_event, body)
-            SELECT 1000000000 + n, 1, true, (SELECT body FROM muster.event ORDER BY key, nr LIMIT 1)
-            FROM generate_series(%1$d, %2$d) n;
-            INSERT INTO muster.snapshot (id, nr, stored_millis, body)
-            SELECT ('Filled|' || lpad(n::text, 9, '0'))::bytea, 1, 1, (SELECT body FROM muster.snapshot WHERE id = 'Template|1')
-            FROM generate_series(%1$d, %2$d) n;
-            INSERT INTO muster.state (epoch, owner, revision, id, body)
-            SELECT 1, 1, 1, ('Filled|' || lpad(n::text, 9, '0'))::bytea, (SELECT body FROM muster.state WHERE id = 'Template|1')
-            FROM generate_series(%1$d, %2$d) n;
-            INSERT INTO muster.log (position, stored_at, type, keys, nrs, slices)
-            SELECT (SELECT muster.log_head()) + n - %1$d + 1, now(), 'Filled', ARRAY[1000000000 + n], '{1}', '{0}'
-            FROM generate_series(%1$d, %2$d) n;
-            UPDATE muster.log_cursor SET position = (SELECT max(position) FROM muster.log) WHERE name = 'head';
-            COMMIT""";
-
     private final ResultSheet sheet;
     private final Connection admin;
     private final StoreOperations store;
@@ -93,8 +72,7 @@ public final class PageAccessBenchmark {
         store.makePlans();
         for (int size : sizes) {
             sheet.reportProgress("filling to " + size + " rows");
-            query(admin, String.format(Locale.ROOT, FILL, rows + 1, size));
-            rows = size;
+            fillTo(size);
             measureColumn(size + " rows");
         }
         try (Connection dump = DriverManager.getConnection(url)) {
@@ -109,6 +87,30 @@ public final class PageAccessBenchmark {
             }
             measureColumn("old snapshot");
         }
+    }
+
+    /** Adds entities, each with an event, a snapshot, a state and a log row, whose bodies are copies of the first. */
+    private void fillTo(int size) throws SQLException {
+        query(admin, String.format(Locale.ROOT, """
+            BEGIN;
+            SELECT FROM muster.log_cursor WHERE name = 'head' FOR UPDATE;
+            INSERT INTO muster.entity (key, epoch, owner, last_nr, slice, id, type)
+            SELECT 1000000000 + n, 1, 1, 1, 0, ('Filled|' || lpad(n::text, 9, '0'))::bytea, 'Filled' FROM generate_series(%1$d, %2$d) n;
+            INSERT INTO muster.event (key, nr, is_event, body)
+            SELECT 1000000000 + n, 1, true, (SELECT body FROM muster.event ORDER BY key, nr LIMIT 1)
+            FROM generate_series(%1$d, %2$d) n;
+            INSERT INTO muster.snapshot (id, nr, stored_millis, body)
+            SELECT ('Filled|' || lpad(n::text, 9, '0'))::bytea, 1, 1, (SELECT body FROM muster.snapshot WHERE id = 'Template|1')
+            FROM generate_series(%1$d, %2$d) n;
+            INSERT INTO muster.state (epoch, owner, revision, id, body)
+            SELECT 1, 1, 1, ('Filled|' || lpad(n::text, 9, '0'))::bytea, (SELECT body FROM muster.state WHERE id = 'Template|1')
+            FROM generate_series(%1$d, %2$d) n;
+            INSERT INTO muster.log (position, stored_at, type, keys, nrs, slices)
+            SELECT (SELECT muster.log_head()) + n - %1$d + 1, now(), 'Filled', ARRAY[1000000000 + n], '{1}', '{0}'
+            FROM generate_series(%1$d, %2$d) n;
+            UPDATE muster.log_cursor SET position = (SELECT max(position) FROM muster.log) WHERE name = 'head';
+            COMMIT""", rows + 1, size));
+        rows = size;
     }
 
     private void measureColumn(String column) throws SQLException {
@@ -142,9 +144,13 @@ public final class PageAccessBenchmark {
         sampler.measureLog(ids);
         sampler.measure("deletion of 3 events", i -> store.deleteTo(ids.get(i), 3));
         sampler.measure("erasure", i -> store.erase(ids.get(i)));
-        sampler.measure("append to the hot entity", i -> store.append(StoreOperations.HOT, 1).join());
-        sampler.measure("write of the hot state", i -> store.writeState(StoreOperations.HOT).join());
-        sampler.measure("snapshot save of the hot entity", i -> store.saveSnapshot(StoreOperations.HOT));
+        sampler.measure(
+                "append to the hot entity",
+                i -> store.append(StoreOperations.HOT, 1).join());
+        sampler.measure(
+                "write of the hot state",
+                i -> store.writeState(StoreOperations.HOT).join());
+        sampler.measure("fence of the hot entity", i -> store.fenceJournal(StoreOperations.HOT));
     }
 
     /** Returns the first value of the last statement's result, or an empty string. */

@@ -127,7 +127,9 @@ final class StoreOperations implements AutoCloseable {
     }
 
     void replay(String id) {
-        journal(id).replay(1, sequenceNrs.getOrDefault(id, 0L), Long.MAX_VALUE, event -> {}).join();
+        journal(id)
+                .replay(1, sequenceNrs.getOrDefault(id, 0L), Long.MAX_VALUE, event -> {})
+                .join();
     }
 
     void loadSnapshot(String id) {
