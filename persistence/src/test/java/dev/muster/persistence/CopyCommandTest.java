@@ -172,6 +172,8 @@ class CopyCommandTest {
         assertThat(count(
                         url, schema + ".log, " + schema + ".store WHERE nrs = '{-1048576}' AND position = imported_to"))
                 .isOne();
+        assertThat(count(url, schema + ".announced_erasure WHERE erased_to = 1048576"))
+                .isOne();
     }
 
     @Test

@@ -59,6 +59,7 @@ final class TableCopier {
             fetchEntityKeys();
             long entries = copy(TableMapping.EVENT);
             long positions = copy(TableMapping.LOG);
+            recordAnnouncedErasures();
             long snapshots = copy(TableMapping.SNAPSHOT);
             long states = copy(TableMapping.STATE);
             statement.execute("ROLLBACK");
@@ -83,6 +84,18 @@ final class TableCopier {
                         throw cannotCopy(persistenceId, "its id is not valid UTF-8");
                     }
                 }
+            }
+        }
+    }
+
+    /** Without these rows, a consumer would get each erasure a second time, in place of its gap. */
+    private void recordAnnouncedErasures() throws SQLException {
+        if (PostgresqlSchema.isUpgraded(target, schema)) {
+            try (Statement statement = target.createStatement()) {
+                statement.execute(PostgresqlSchema.qualify(
+                        "INSERT INTO muster.announced_erasure"
+                                + " SELECT keys[1], max(-nrs[1]) FROM muster.log WHERE nrs[1] < 0 GROUP BY 1",
+                        schema));
             }
         }
     }

@@ -5,6 +5,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -31,6 +32,11 @@ interface ConsumerHost {
 
     /** Returns whether the node holds its lease. Without it, a share may already be running elsewhere. */
     boolean hasLease();
+
+    /** Returns for how long the event log has been stalled, or zero. The shares cannot see the events behind a stall. */
+    default Duration eventLogStalledFor() {
+        return Duration.ZERO;
+    }
 
     /** Creates the executor for one consumer's user code, which may block. It stops with the node. */
     Executor newExecutor(String consumerName);

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -32,8 +33,7 @@ public record ConsumerOverview(
                 reports.values().stream().anyMatch(StatusReport::isPaused),
                 reports.values().stream()
                         .map(report -> report.lagAt(now))
-                        .max(Comparator.naturalOrder())
-                        .orElse(Duration.ZERO),
+                        .reduce(consumer.host().eventLogStalledFor(), BinaryOperator.maxBy(Comparator.naturalOrder())),
                 reports.entrySet().stream()
                         .flatMap(
                                 entry -> entry.getValue().toStalledShare(consumer.name(), entry.getKey(), now).stream())

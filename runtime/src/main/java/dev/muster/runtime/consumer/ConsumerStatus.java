@@ -10,7 +10,8 @@ import java.util.TreeMap;
  * {@link EventConsumer#status}. Immutable.
  *
  * @param isPaused whether any share of the consumer is paused
- * @param lag how long the oldest unhandled event has been waiting; zero if there is none
+ * @param lag how long the oldest unhandled event has been waiting; zero if there is none. While the event log is stalled,
+ *     it is at least the duration of the stall
  * @param failures the reason why each stalled share is stalled, by share number from 0 to 15. If an event caused the
  *     failure, the reason contains its key, such as {@code Order|17#3}. An entry disappears once a retry succeeds
  */

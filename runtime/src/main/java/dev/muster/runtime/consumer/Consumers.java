@@ -238,7 +238,11 @@ public final class Consumers {
     /** Returns, for each consumer, how long the oldest unhandled event of its shares on this node has been waiting. */
     public SortedMap<String, Double> lagSecondsByConsumer() {
         Instant now = platform.now();
-        return aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
+        SortedMap<String, Double> lags =
+                aggregateReports(statusReport -> statusReport.lagAt(now).toMillis() / 1000.0, Math::max);
+        consumersByName.forEach((name, consumer) ->
+                lags.merge(name, consumer.host().eventLogStalledFor().toMillis() / 1000.0, Math::max));
+        return lags;
     }
 
     /** Returns, for each consumer, how many of its shares on this node are stalled by a failure. */

@@ -14,6 +14,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.StoredSizes;
 import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +68,11 @@ final class NodeConsumerHost implements ConsumerHost {
     @Override
     public boolean hasLease() {
         return lease.isValid();
+    }
+
+    @Override
+    public Duration eventLogStalledFor() {
+        return eventLog instanceof ConsumerLog own ? own.stalledFor() : Duration.ZERO;
     }
 
     /**
