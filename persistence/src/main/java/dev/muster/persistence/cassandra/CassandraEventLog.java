@@ -85,6 +85,12 @@ public final class CassandraEventLog implements ConsumerLog {
         return events(entityType, Slices.ALL, new SliceStripe(stripe, stripes), after);
     }
 
+    /** A recovery indexes the entity's last write again. */
+    @Override
+    public boolean repeatsEarlierItems() {
+        return true;
+    }
+
     @Override
     public Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after) {
         return stream(selection, after, (store, entry) -> eventReader.read(store, entry, selection.includesErasures()));
