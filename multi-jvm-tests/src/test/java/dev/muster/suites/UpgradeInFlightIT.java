@@ -162,7 +162,7 @@ class UpgradeInFlightIT {
         }
     }
 
-    private static void replace(Cluster cluster, ClusterNode node, Release release) {
+    static void replace(Cluster cluster, ClusterNode node, Release release) {
         node.stop();
         node.restart(release);
         cluster.awaitAllUp();

@@ -2,17 +2,20 @@ package dev.muster.persistence;
 
 import static dev.muster.persistence.EnvelopeStubSerializer.Entry.BOOKKEEPING;
 import static dev.muster.persistence.EnvelopeStubSerializer.Entry.EVENT;
+import static dev.muster.persistence.reading.JournalGenerations.SPAN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.copy.CopyCommand;
+import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.postgresql.PostgresqlStore;
 import dev.muster.persistence.postgresql.TestPostgresql;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
+import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteStore;
@@ -181,6 +184,42 @@ class CopyCommandTest {
         execute("jdbc:sqlite:" + file, "DROP TABLE erasure");
 
         assertThat(copy()).contains("verified it: 32 journal entries of 9 entities");
+    }
+
+    @Test
+    void a_consumer_gets_the_same_erasures_from_the_copy() throws SQLException {
+        ActorSystem sqlite = PluginFixture.start(SqliteConfig.on(file));
+        try {
+            for (String id : List.of("User|reborn", "User|former", "User|gone")) {
+                JournalClient client = JournalClient.recovered(sqlite, id);
+                client.write(1, List.of("secret", "secret"));
+                client.deleteTo(SPAN);
+            }
+            JournalClient.recovered(sqlite, "User|reborn", SPAN).write(SPAN + 1, List.of("last"));
+        } finally {
+            PluginFixture.stop(sqlite);
+        }
+        // Earlier releases record no erasure.
+        execute(
+                "jdbc:sqlite:" + file,
+                "DELETE FROM erasure WHERE entity = (SELECT entity FROM entity WHERE persistence_id = 'User|former')");
+
+        copy();
+
+        ActorSystem postgresql = PluginFixture.start(TestPostgresql.on(url)
+                .withValue(PostgresqlSettings.ROOT + ".schema", ConfigValueFactory.fromAnyRef(schema)));
+        try {
+            assertThat(followUsers(postgresql, true))
+                    .containsExactly(
+                            "User|reborn erased to " + SPAN,
+                            "User|former erased to " + SPAN,
+                            "User|gone erased to " + SPAN,
+                            "User|reborn last");
+            assertThat(followUsers(postgresql, false))
+                    .containsExactly("User|reborn gap", "User|former gap", "User|gone gap", "User|reborn last");
+        } finally {
+            PluginFixture.stop(postgresql);
+        }
     }
 
     @Test
@@ -407,6 +446,23 @@ class CopyCommandTest {
         return EventLog.of(system)
                 .events("Cart", Slices.ALL, after)
                 .takeWhile(event -> event.isGap() || !event.event().equals(last), true)
+                .runWith(Sink.seq(), system)
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static List<String> followUsers(ActorSystem system, boolean includesErasures) {
+        return ((ConsumerLog) EventLog.of(system))
+                .follow(
+                        new ConsumerLog.Selection("User", Slices.ALL, SliceStripe.ALL, includesErasures),
+                        EventOffset.START)
+                .map(item -> item.persistenceId() + " "
+                        + (item.isGap()
+                                ? "gap"
+                                : item.event() instanceof ConsumerLog.Erasure
+                                        ? "erased to " + item.sequenceNr()
+                                        : item.event()))
+                .takeWhile(item -> !item.endsWith("last"), true)
                 .runWith(Sink.seq(), system)
                 .toCompletableFuture()
                 .join();

@@ -78,7 +78,7 @@ final class StoreCopy {
             throw inUse();
         }
         source.requireIntact();
-        PostgresqlSchema.upgrade(target, settings.schema());
+        upgradeIfPermitted();
         execute("UPDATE muster.store SET is_importing = true WHERE imported_from IS NULL");
 
         lockTables();
@@ -95,6 +95,13 @@ final class StoreCopy {
                         + "). Start the nodes with muster.store = postgresql, or go back to this file with: muster ctl journal copy --reactivate --data FOLDER");
         target.commit();
         return Optional.of(counts);
+    }
+
+    /** Version 1 can take the data too, except that it does not keep the erasures in its log. */
+    private void upgradeIfPermitted() throws SQLException {
+        if (PostgresqlSchema.mayUpgrade(target, settings.schema())) {
+            PostgresqlSchema.upgrade(target, settings.schema());
+        }
     }
 
     /** Leaves out the {@code store} table, so that a starting node can still read why it is refused. */

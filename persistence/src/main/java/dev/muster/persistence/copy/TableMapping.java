@@ -1,6 +1,7 @@
 package dev.muster.persistence.copy;
 
 import dev.muster.persistence.postgresql.RowFormat;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.sqlite.Tombstones;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
@@ -28,7 +29,7 @@ enum TableMapping {
                     .bigint(ownerOf(row.getLong(3)))
                     .bigint(row.getLong(4))
                     .bigint(row.getLong(5))
-                    .bigint(row.getLong(6));
+                    .bigint(gapNumberOf(row.getLong(6)));
         }
     },
 
@@ -61,12 +62,13 @@ enum TableMapping {
      * negated end of its generation.
      */
     LOG("log", "position, stored_at, type, keys, nrs, slices", """
-            SELECT persistence_id, ordinal, timestamp, key, sequence_nr, slice, serializer_id, serializer_manifest
+            SELECT persistence_id, ordinal, timestamp, key, sequence_nr, slice, serializer_id, serializer_manifest,
+                payload IS NULL
             FROM event CROSS JOIN entity USING (entity) CROSS JOIN temp.target_key USING (entity)
             LEFT JOIN temp.deletion USING (entity)
             WHERE sequence_nr > coalesce(deleted_to, 0) OR sequence_nr = last_deleted_event
             UNION ALL
-            SELECT persistence_id, ordinal, timestamp, key, -end_sequence_nr, slice, NULL, NULL
+            SELECT persistence_id, ordinal, timestamp, key, -end_sequence_nr, slice, NULL, NULL, 0
             FROM erasure CROSS JOIN entity USING (entity) CROSS JOIN temp.target_key USING (entity)
             ORDER BY 2""") {
         @Override
@@ -81,7 +83,7 @@ enum TableMapping {
                     .timestamp(row.getLong(3))
                     .bytes(type)
                     .bigintArray(row.getLong(4))
-                    .bigintArray(row.getLong(5))
+                    .bigintArray(row.getBoolean(9) ? gapNumberOf(row.getLong(5)) : row.getLong(5))
                     .smallintArray(row.getShort(6));
         }
     },
@@ -151,6 +153,11 @@ enum TableMapping {
      * @throws IllegalArgumentException if it exceeds a limit of the PostgreSQL store
      */
     abstract @Nullable BinaryRow convert(ResultSet row) throws SQLException;
+
+    /** SQLite renumbers an erased entity's last event to the generation's end. In PostgreSQL, it lies below that. */
+    private static long gapNumberOf(long tombstoneNr) {
+        return JournalGenerations.isGenerationEnd(tombstoneNr) ? tombstoneNr - 1 : tombstoneNr;
+    }
 
     /** A writer that never acquired the fence has the owner 0, and must stay locked out once another one has. */
     private static long ownerOf(long epoch) {

@@ -1,5 +1,5 @@
 /**
- * The PostgreSQL store. Its SQL is in the functions of {@code V1__create_muster_store.sql}, which the classes of this
+ * The PostgreSQL store. Its SQL is in the functions of the scripts in its resources, which the classes of this
  * package call through the queues of the {@code connection} package.
  */
 @NullMarked

@@ -94,6 +94,7 @@ class PostgresqlSchemaTest {
     }
 
     @Test
+    @Tag("slow")
     void a_view_on_a_body_does_not_prevent_the_upgrade() {
         gatherStatistics();
         sql(url, "CREATE VIEW sizes AS SELECT octet_length(body) FROM muster.state");
@@ -153,6 +154,7 @@ class PostgresqlSchemaTest {
     }
 
     @Test
+    @Tag("slow")
     void new_objects_belong_to_the_owner_of_the_tables_even_if_an_administrator_upgrades() {
         String owner = createRole("owner");
         sql(url, "DROP SCHEMA muster CASCADE; CREATE SCHEMA muster AUTHORIZATION " + owner);
@@ -167,6 +169,7 @@ class PostgresqlSchemaTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_does_not_upgrade_if_the_settings_forbid_it() {
         check(url, "create-schema = off");
 
@@ -174,6 +177,7 @@ class PostgresqlSchemaTest {
     }
 
     @Test
+    @Tag("slow")
     void the_script_keeps_the_lock_timeout_of_the_transaction_that_it_runs_in() throws SQLException {
         try (Connection migration = begin(url, "SET LOCAL lock_timeout = '7s'; " + UPGRADE);
                 var setting = migration.createStatement().executeQuery("SHOW lock_timeout")) {
@@ -196,6 +200,7 @@ class PostgresqlSchemaTest {
     }
 
     @Test
+    @Tag("slow")
     void the_script_refuses_a_renamed_schema() {
         sql(url, "ALTER SCHEMA muster RENAME TO muster_old");
 

@@ -44,7 +44,7 @@ public final class PostgresqlSchema {
             " FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE n.nspname = ?";
 
     /** Function bodies are text, so they keep the name that the schema had when they were created. */
-    private static final String SELECT_NAME_IN_FUNCTIONS = "SELECT min(substring(p.prosrc FROM '(\\w+)\"?\\.state\\M'))"
+    private static final String SELECT_NAME_IN_FUNCTIONS = "SELECT min(substring(p.prosrc FROM '(\\w+)\"?\\.state'))"
             + FROM_FUNCTIONS + " AND p.proname = 'load_states'";
 
     /**
@@ -155,8 +155,8 @@ public final class PostgresqlSchema {
                 : "the upgrade failed (" + reason + ")";
     }
 
-    /** Looks in the catalog, because a failed attempt would take locks and leave an error in the server's log. */
-    static boolean mayUpgrade(Connection connection, String schema) throws SQLException {
+    /** Returns whether the user may upgrade. A failed attempt would take locks and leave an error in the server's log. */
+    public static boolean mayUpgrade(Connection connection, String schema) throws SQLException {
         String sql = "SELECT min(c.relname::text)" + FROM_TABLES
                 + " AND c.relname = 'entity' AND pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE')";
         return queryText(connection, sql, schema) != null;

@@ -26,7 +26,7 @@ IF to_regprocedure('muster.schema_version()') IS NOT NULL THEN
     PERFORM set_config('lock_timeout', former_lock_timeout, true);
     RETURN;
 END IF;
-IF (SELECT to_regnamespace(quote_ident(substring(prosrc FROM '(\w+)"?\.state\M'))) IS DISTINCT FROM this_schema
+IF (SELECT to_regnamespace(quote_ident(substring(prosrc FROM '(\w+)"?\.state'))) IS DISTINCT FROM this_schema
     FROM pg_proc WHERE pronamespace = this_schema AND proname = 'load_states') THEN
     RAISE 'the schema % has been renamed, but its functions still use the former name', this_schema::regnamespace;
 END IF;
