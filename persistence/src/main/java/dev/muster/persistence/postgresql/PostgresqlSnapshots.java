@@ -5,6 +5,7 @@ import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -37,6 +38,11 @@ final class PostgresqlSnapshots implements Snapshots {
                     "SELECT muster.change_snapshots(?, ?, ?, ?, ?, ?, ?, ?)",
                     toArguments(batch, Columns.bytes(batch, Selection::body)),
                     row -> batch.forEach(request -> request.succeed(true)));
+        }
+
+        @Override
+        public Object orderKey(Selection change) {
+            return ByteBuffer.wrap(change.id());
         }
 
         @Override

@@ -117,7 +117,7 @@ final class FaultyProxy implements AutoCloseable {
             for (int length; (length = server.getInputStream().read(buffer)) > 0; ) {
                 if (hit.get() == null) {
                     client.getOutputStream().write(buffer, 0, length);
-                } else if (new String(buffer, 0, length, ISO_8859_1).endsWith("Z\0\0\0\5I")) { // ReadyForQuery
+                } else if (new String(buffer, 0, length, ISO_8859_1).matches("(?s).*Z\0\0\0\5[IE]")) { // ReadyForQuery
                     if (hit.get() == Fault.PANIC) {
                         byte[] fields = "SPANIC\0C58030\0Mcould not fsync\0\0".getBytes(ISO_8859_1);
                         client.getOutputStream()

@@ -111,11 +111,7 @@ class PostgresqlConnectionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "synchronous_commit = off, require-durable-commits",
-        "default_transaction_isolation = serializable, read committed",
-        "default_transaction_read_only = on, Cannot use"
-    })
+    @CsvSource({"synchronous_commit = off, require-durable-commits", "default_transaction_read_only = on, Cannot use"})
     void an_unsafe_setting_is_refused(String setting, String message) {
         server.execute("ALTER DATABASE " + PostgresqlServer.databaseOf(url) + " SET " + setting);
 

@@ -15,30 +15,41 @@ public final class Connector {
 
     /** The last column finds a commit of this role that has been waiting for a synchronous standby. */
     private static final String SELECT_SERVER_STATUS = """
+        BEGIN ISOLATION LEVEL READ COMMITTED;
         SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
-            current_setting('transaction_read_only')::boolean, current_setting('transaction_isolation'),
+            current_setting('transaction_read_only')::boolean,
             current_setting('synchronous_commit') = 'off', NOT current_setting('fsync')::boolean,
             EXISTS (SELECT FROM pg_stat_activity WHERE usename = current_user AND wait_event = 'SyncRep'
-                    AND query_start < now() - make_interval(secs => ?))""";
+                    AND query_start < now() - make_interval(secs => ?));
+        COMMIT""";
 
     private Connector() {}
 
     /**
-     * Opens a connection to the primary, in autocommit mode. The caller closes it.
+     * Opens a connection to the primary, in autocommit mode and with the server's default isolation level. The caller
+     * closes it, which returns it to a data source as it was.
      *
      * @throws SQLException if that fails or the server is unsuitable; the message gives the cause
      */
     public static Connection open(PostgresqlSettings settings) throws SQLException {
+        return open(settings, true);
+    }
+
+    /** Opens a connection for {@link Transaction}, which does not depend on the server's {@code synchronous_commit}. */
+    static Connection openForSession(PostgresqlSettings settings) throws SQLException {
+        return open(settings, false);
+    }
+
+    private static Connection open(PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
         DataSource dataSource = settings.dataSource();
         Connection connection = dataSource == null ? connectToUrl(settings) : borrow(dataSource);
         try {
-            connection.setAutoCommit(true);
-            connection.setNetworkTimeout(Runnable::run, (int) settings.timeout().toMillis());
-            // A pool restores the level. On other connections it might leak to the other clients of a pooler.
-            if (dataSource != null && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
-                connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            if (dataSource != null) {
+                connection = BorrowedConnection.wrap(connection);
             }
-            requireSuitableServer(connection, settings);
+            connection.setNetworkTimeout(Runnable::run, (int) settings.timeout().toMillis());
+            connection.setAutoCommit(true);
+            requireSuitableServer(connection, settings, usesCommitDefault);
             return connection;
         } catch (SQLException | RuntimeException unusable) {
             discard(connection);
@@ -94,30 +105,29 @@ public final class Connector {
         return Objects.requireNonNull(new org.postgresql.Driver().connect(settings.url(), properties));
     }
 
-    private static void requireSuitableServer(Connection connection, PostgresqlSettings settings) throws SQLException {
+    private static void requireSuitableServer(
+            Connection connection, PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
         try (PreparedStatement query = connection.prepareStatement(SELECT_SERVER_STATUS)) {
             query.setDouble(1, settings.timeout().toMillis() / 2000.0);
-            try (ResultSet status = query.executeQuery()) {
+            query.execute();
+            query.getMoreResults();
+            try (ResultSet status = query.getResultSet()) {
                 status.next();
                 if (status.getInt(1) < MIN_SERVER_VERSION) {
                     throw SqlErrors.unsuitable(
                             "the server has version " + status.getInt(1) / 10_000 + ", but Muster needs 15 or later");
                 }
                 if (status.getBoolean(2) || status.getBoolean(3)) {
-                    throw new SQLException(
-                            "the server is a standby or read-only; connect to the primary", CANNOT_CONNECT);
+                    throw new SQLException(SqlErrors.NOT_PRIMARY, CANNOT_CONNECT);
                 }
-                if (!status.getString(4).equals("read committed")) {
-                    throw SqlErrors.unsuitable("the isolation level is " + status.getString(4)
-                            + "; run: ALTER ROLE <user> SET default_transaction_isolation = 'read committed'");
+                if (settings.requiresDurableCommits() && status.getBoolean(5)) {
+                    throw SqlErrors.unsuitable(SqlErrors.describeUndurable("fsync"));
                 }
-                if (settings.requiresDurableCommits() && (status.getBoolean(5) || status.getBoolean(6))) {
-                    throw SqlErrors.unsuitable((status.getBoolean(5) ? "synchronous_commit" : "fsync")
-                            + " is off, so a crash of the server could lose acknowledged writes; turn it on, or accept that with "
-                            + PostgresqlSettings.ROOT + ".require-durable-commits = off");
+                if (settings.requiresDurableCommits() && status.getBoolean(4) && usesCommitDefault) {
+                    throw SqlErrors.unsuitable(SqlErrors.describeUndurable("synchronous_commit"));
                 }
                 // Every further commit would occupy one more connection slot until the standby returns.
-                if (status.getBoolean(7)) {
+                if (status.getBoolean(6)) {
                     throw new SQLException(
                             "commits are waiting for a synchronous standby; start it, or change synchronous_standby_names",
                             CANNOT_CONNECT);

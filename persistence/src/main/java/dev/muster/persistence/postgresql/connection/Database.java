@@ -7,7 +7,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +55,7 @@ public final class Database implements AutoCloseable {
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
 
     private final SchemaUpgrader upgrader = new SchemaUpgrader(this);
+    private final WriteHealth health = new WriteHealth(this);
     private final NodeThreads threads;
 
     /** Runs the scheduled tasks one at a time. */
@@ -83,6 +86,7 @@ public final class Database implements AutoCloseable {
         Database database = new Database(settings, threads, onUnknownOutcome);
         database.workers.forEach(worker -> worker.thread().start());
         database.expireRequests();
+        new Housekeeping(database).scheduleRound();
         return database;
     }
 
@@ -115,7 +119,11 @@ public final class Database implements AutoCloseable {
         StoreFault lost = loss.get();
         return lost != null
                 ? Optional.of(lost)
-                : workers.stream().map(Worker::fault).filter(Objects::nonNull).findFirst();
+                : workers.stream()
+                        .map(Worker::fault)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .or(health::fault);
     }
 
     /** Completes on one of the store's threads if the server turns out to have lost acknowledged writes. */
@@ -149,7 +157,7 @@ public final class Database implements AutoCloseable {
         abandonRequests(request -> true, this::closedMessage);
         workers.forEach(worker -> worker.abortIfStuck(System.nanoTime(), Duration.ZERO));
         workers.forEach(worker -> worker.thread().interrupt()); // Ends a wait for a pool's connection.
-        timer.shutdown(); // Deferred requests still run, and the closed queues fail them.
+        timer.shutdown();
     }
 
     public boolean isClosed() {
@@ -181,7 +189,7 @@ public final class Database implements AutoCloseable {
     }
 
     Session openSession(WriteCounter counter) throws SQLException {
-        Connection connection = Connector.open(settings);
+        Connection connection = Connector.openForSession(settings);
         try {
             // Only the first connection may create the tables. If they vanish later, this is the wrong database.
             PostgresqlSchema.StoreRow found = PostgresqlSchema.open(
@@ -195,12 +203,41 @@ public final class Database implements AutoCloseable {
             }
             upgrader.onConnected(connection);
             Session session = new Session(connection, this, counter);
-            session.query("SELECT muster.check_writes(?, ?)", session.withAcknowledgedWrites(), row -> {});
+            requireAcknowledgedWrites(session);
             return session;
         } catch (SQLException | RuntimeException unusable) {
             Connector.discard(connection);
             throw unusable;
         }
+    }
+
+    /** This is the only place that establishes a loss, because only here the server is known to hold the same store. */
+    private void requireAcknowledgedWrites(Session session) throws SQLException {
+        List<Long> writerIds = acknowledgedWriterIds();
+        try {
+            session.query("SELECT muster.check_writes(?, ?)", session.withAcknowledgedWrites(), row -> {});
+        } catch (SQLException error) {
+            if (!SqlErrors.stateOf(error).equals(SqlErrors.WRITES_MISSING)) {
+                throw error;
+            }
+            // A thread that has moved on meanwhile may have removed the row that was checked.
+            throw writerIds.equals(acknowledgedWriterIds())
+                    ? new SQLException(error.getMessage(), SqlErrors.WRITES_LOST, error)
+                    : SqlErrors.unconfirmedLoss(error);
+        }
+    }
+
+    private List<Long> acknowledgedWriterIds() {
+        return acknowledgedWrites().stream().map(WriteCounter.Count::writerId).toList();
+    }
+
+    WriteHealth health() {
+        return health;
+    }
+
+    boolean hasConnectedSibling(Worker worker) {
+        return workers.stream()
+                .anyMatch(other -> other != worker && other.queue() == worker.queue() && other.isConnected());
     }
 
     /** Returns how often the server has failed to respond in time. */
@@ -251,7 +288,7 @@ public final class Database implements AutoCloseable {
 
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the node must stop in any case.
     private void recordLoss() {
-        try (Connection connection = Connector.open(settings)) {
+        try (Connection connection = Connector.openForSession(settings)) {
             Session session = new Session(connection, this, new WriteCounter());
             session.query("SELECT muster.record_loss(?, ?)", session.withAcknowledgedWrites(), row -> {});
         } catch (SQLException | RuntimeException failed) {
@@ -275,12 +312,7 @@ public final class Database implements AutoCloseable {
     private void expireRequests() {
         long nowNanos = System.nanoTime();
         schedule(EXPIRY_INTERVAL, this::expireRequests, () -> {});
-        abandonRequests(
-                request -> request.isExpired(nowNanos),
-                () -> fault().map(StoreFault::sentence)
-                        .orElseGet(() -> settings.describe() + " did not respond within "
-                                + settings.timeout().toSeconds()
-                                + " s; check the server's load and its synchronous standby"));
+        failExpired(removeRequests(request -> request.isExpired(nowNanos)));
         workers.forEach(
                 worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
         controlWorker.abortIfStuck(nowNanos, MAX_CONTROL_WAIT);
@@ -288,14 +320,38 @@ public final class Database implements AutoCloseable {
     }
 
     private void abandonRequests(Predicate<Request<?, ?>> condition, Supplier<String> reason) {
-        List<Request<?, ?>> abandoned = new ArrayList<>();
-        queues.forEach(queue -> abandoned.addAll(queue.removeIf(condition)));
-        workers.forEach(worker -> worker.currentBatch().stream()
-                .filter(request -> !request.isAbandoned() && condition.test(request))
-                .forEach(abandoned::add));
+        List<Request<?, ?>> abandoned = removeRequests(condition);
         if (!abandoned.isEmpty()) {
             IllegalStateException cause = new IllegalStateException(reason.get());
             abandoned.forEach(request -> request.abandon(cause));
         }
+    }
+
+    private void failExpired(List<Request<?, ?>> expired) {
+        Optional<StoreFault> current = fault();
+        Map<String, IllegalStateException> causes = new HashMap<>();
+        for (Request<?, ?> request : expired) {
+            Obstacle obstacle = request.obstacle();
+            String reason;
+            if (obstacle != null && (current.isEmpty() || current.equals(health.fault()))) {
+                health.onTimedOut(request, obstacle);
+                reason = obstacle.describeTimeout(settings);
+            } else {
+                reason = current.map(StoreFault::sentence)
+                        .orElseGet(() -> settings.describe() + " did not respond within "
+                                + settings.timeout().toSeconds()
+                                + " s; check the server's load and its synchronous standby");
+            }
+            request.abandon(causes.computeIfAbsent(reason, text -> new IllegalStateException(text)));
+        }
+    }
+
+    private List<Request<?, ?>> removeRequests(Predicate<Request<?, ?>> condition) {
+        List<Request<?, ?>> removed = new ArrayList<>();
+        queues.forEach(queue -> removed.addAll(queue.removeIf(condition)));
+        workers.forEach(worker -> worker.currentBatch().stream()
+                .filter(request -> !request.isAbandoned() && condition.test(request))
+                .forEach(removed::add));
+        return removed;
     }
 }

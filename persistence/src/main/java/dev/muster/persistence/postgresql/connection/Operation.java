@@ -23,6 +23,14 @@ public interface Operation<A, R> {
         return 512;
     }
 
+    /**
+     * Returns a key, or null for none. A request does not overtake an earlier one of this operation with an equal key,
+     * even if that one has to be sent again. This holds only in a group with one connection.
+     */
+    default @Nullable Object orderKey(A argument) {
+        return null;
+    }
+
     /** Returns about how many bytes a request sends, which limits the size of a batch. */
     default long bytesOf(A argument) {
         return 0;

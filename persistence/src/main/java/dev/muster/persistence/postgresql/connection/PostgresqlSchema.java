@@ -105,14 +105,7 @@ public final class PostgresqlSchema {
             }
             create(connection, schema);
         }
-        String forbidden = queryText(connection, SELECT_FORBIDDEN_TABLE, schema);
-        if (forbidden != null) {
-            throw SqlErrors.unsuitable(
-                    "the user may not read and write the table " + schema + "." + forbidden + "; run: "
-                            + qualify(
-                                    "GRANT USAGE ON SCHEMA muster TO <user>; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA muster TO <user>",
-                                    schema));
-        }
+        requirePrivileges(connection, schema);
         StoreRow store = readStoreRow(connection, schema);
         requireOriginalName(connection, schema);
         return store;
@@ -162,6 +155,17 @@ public final class PostgresqlSchema {
         return queryText(connection, sql, schema) != null;
     }
 
+    static void requirePrivileges(Connection connection, String schema) throws SQLException {
+        String forbidden = queryText(connection, SELECT_FORBIDDEN_TABLE, schema);
+        if (forbidden != null) {
+            throw SqlErrors.unsuitable(
+                    "the user may not read and write the table " + schema + "." + forbidden + "; run: "
+                            + qualify(
+                                    "GRANT USAGE ON SCHEMA muster TO <user>; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA muster TO <user>",
+                                    schema));
+        }
+    }
+
     private static void requireOriginalName(Connection connection, String schema) throws SQLException {
         String original = queryText(connection, SELECT_NAME_IN_FUNCTIONS, schema);
         if (original != null && !original.equals(schema)) {
@@ -180,7 +184,9 @@ public final class PostgresqlSchema {
     private static void create(Connection connection, String schema) throws SQLException {
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
-            statement.execute("SET LOCAL lock_timeout = '5s'; SELECT pg_advisory_xact_lock(" + CREATION_LOCK + ")");
+            statement.execute(
+                    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '5s'; SET LOCAL idle_in_transaction_session_timeout = '10s'; SELECT pg_advisory_xact_lock("
+                            + CREATION_LOCK + ")");
             if (!exists(connection, schema)) {
                 statement.execute(script(schema) + upgradeScript(schema));
             }

@@ -3,6 +3,7 @@ package dev.muster.persistence.postgresql.connection;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.UnknownOutcomeException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -14,19 +15,22 @@ public final class Request<A, R> {
 
     private final Operation<A, R> operation;
     private final A argument;
+    private final Object lane;
     private final long deadlineNanos;
     private final CompletableFuture<R> future = new CompletableFuture<>();
 
     private @Nullable R result;
     private @Nullable Throwable failure;
+    private volatile @Nullable Obstacle obstacle;
     private int deferrals;
     private boolean isInFlight;
     private boolean mayHaveBeenApplied;
     private boolean isAbandoned;
 
-    Request(Operation<A, R> operation, A argument, long deadlineNanos) {
+    Request(Operation<A, R> operation, A argument, Object lane, long deadlineNanos) {
         this.operation = operation;
         this.argument = argument;
+        this.lane = lane;
         this.deadlineNanos = deadlineNanos;
     }
 
@@ -56,6 +60,32 @@ public final class Request<A, R> {
 
     Operation<A, R> operation() {
         return operation;
+    }
+
+    /** Identifies the requests that run the same statement, and therefore need the same tables. */
+    Object lane() {
+        return lane;
+    }
+
+    @Nullable
+    Object orderKey() {
+        Object key = operation.orderKey(argument);
+        return key == null ? null : List.of(lane, key);
+    }
+
+    @Nullable
+    String describeWrite() {
+        return operation.describeWrite(argument);
+    }
+
+    /** Returns why the last attempt that got a response has to be repeated, or null if there was none. */
+    @Nullable
+    Obstacle obstacle() {
+        return obstacle;
+    }
+
+    void setObstacle(Obstacle obstacle) {
+        this.obstacle = obstacle;
     }
 
     CompletableFuture<R> future() {
@@ -108,7 +138,7 @@ public final class Request<A, R> {
             isAbandoned = true;
             isOutcomeUnknown = isInFlight || mayHaveBeenApplied;
         }
-        String write = isOutcomeUnknown ? operation.describeWrite(argument) : null;
+        String write = isOutcomeUnknown ? describeWrite() : null;
         future.completeExceptionally(write == null ? cause : new UnknownOutcomeException(write, cause));
     }
 }

@@ -5,17 +5,23 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that wait for a group of connections. A free {@link Worker} takes all queued requests of one operation,
- * so batches grow with the load and a lone request waits for no timer. Operations take turns. Thread safe.
+ * The requests that wait for a group of connections. Thread safe.
+ *
+ * <p>Each operation, and each kind of task, has a lane. A free {@link Worker} takes all queued requests of one lane, so
+ * batches grow with the load and a lone request waits for no timer. Lanes take turns. A lane whose table is locked is
+ * paused as a whole, while a request whose row is locked is held back alone, with those that must not overtake it.
  */
 public final class RequestQueue {
     private static final int MAX_QUEUED_REQUESTS = 100_000;
@@ -39,7 +45,12 @@ public final class RequestQueue {
     };
 
     private final PostgresqlSettings settings;
-    private final Map<Operation<?, ?>, Deque<Request<?, ?>>> queued = new LinkedHashMap<>();
+    private final Map<Object, Deque<Request<?, ?>>> lanes = new LinkedHashMap<>();
+    private final Set<Object> pausedLanes = new HashSet<>();
+
+    /** Deferred requests and their followers, by order key, or by the request itself if it has none. */
+    private final Map<Object, List<Request<?, ?>>> held = new HashMap<>();
+
     private int size;
     private @Nullable String closedReason;
 
@@ -49,76 +60,125 @@ public final class RequestQueue {
 
     /** Queues a request. The future completes on one of the store's threads, within the timeout of the settings. */
     public <A, R> CompletableFuture<R> submit(Operation<A, R> operation, A argument) {
-        Request<A, R> request = new Request<>(
-                operation, argument, System.nanoTime() + settings.timeout().toNanos());
-        add(request);
-        return request.future();
+        return submit(operation, argument, operation);
     }
 
     /** Queues a task, whose result must not be null. */
     @SuppressWarnings("unchecked") // The result is that of the task.
     public <R> CompletableFuture<R> run(Task<R> task) {
-        return (CompletableFuture<R>) submit(SINGLE_TASK, task);
+        return (CompletableFuture<R>) submit(SINGLE_TASK, task, task.getClass());
     }
 
-    void add(Request<?, ?> request) {
+    private <A, R> CompletableFuture<R> submit(Operation<A, R> operation, A argument, Object lane) {
+        Request<A, R> request = new Request<>(
+                operation,
+                argument,
+                lane,
+                System.nanoTime() + settings.timeout().toNanos());
         String rejection;
         synchronized (this) {
             if (closedReason == null && size < MAX_QUEUED_REQUESTS) {
-                queued.computeIfAbsent(request.operation(), any -> new ArrayDeque<>())
-                        .add(request);
+                Deque<Request<?, ?>> waiting = lanes.computeIfAbsent(lane, any -> new ArrayDeque<>());
+                waiting.add(request);
                 size++;
-                if (size == 1) {
+                if (waiting.size() == 1) {
                     notify();
                 }
-                return;
+                return request.future();
             }
             rejection = closedReason == null
                     ? settings.describe() + " is overloaded: " + size + " requests are waiting already"
                     : closedReason;
         }
         request.abandon(new IllegalStateException(rejection));
+        return request.future();
     }
 
     /** Returns the next batch, an empty list after {@code maxWait}, or null once the queue is closed and empty. */
     @SuppressWarnings("WaitNotInLoop") // The caller treats an early empty result like a timeout.
     synchronized @Nullable List<Request<?, ?>> take(Duration maxWait) {
-        if (size == 0 && closedReason == null) {
+        if (nextLane() == null && !isDrained()) {
             try {
                 wait(maxWait.toMillis());
             } catch (InterruptedException ignored) {
                 // Only closing the queue ends a worker. A DataSource or a callback may have set the flag.
             }
         }
-        if (size == 0) {
-            return closedReason == null ? List.of() : null;
+        Object lane = nextLane();
+        if (lane == null) {
+            return isDrained() ? null : List.of();
         }
-        Operation<?, ?> operation = queued.keySet().iterator().next();
-        Deque<Request<?, ?>> waiting = Objects.requireNonNull(queued.remove(operation));
+        Deque<Request<?, ?>> waiting = Objects.requireNonNull(lanes.remove(lane));
+        int maxBatchSize = waiting.element().operation().maxBatchSize();
         List<Request<?, ?>> batch = new ArrayList<>();
-        for (long bytes = 0;
-                !waiting.isEmpty() && batch.size() < operation.maxBatchSize() && bytes < MAX_BATCH_BYTES; ) {
-            bytes += bytesOf(waiting.element());
-            batch.add(waiting.remove());
+        for (long bytes = 0; !waiting.isEmpty() && batch.size() < maxBatchSize && bytes < MAX_BATCH_BYTES; ) {
+            Request<?, ?> request = waiting.remove();
+            List<Request<?, ?>> earlier = held.isEmpty() ? null : held.get(holdKey(request));
+            if (earlier == null) {
+                bytes += bytesOf(request);
+                batch.add(request);
+            } else {
+                earlier.add(request);
+            }
         }
         size -= batch.size();
         if (!waiting.isEmpty()) {
-            queued.put(operation, waiting);
+            lanes.put(lane, waiting);
         }
-        if (size > 0) {
-            notify();
-        }
+        wakeWorkers();
         return batch;
+    }
+
+    /** Returns requests to the head of their lane. */
+    synchronized void putBack(List<? extends Request<?, ?>> requests) {
+        for (int i = requests.size() - 1; i >= 0; i--) {
+            Request<?, ?> request = requests.get(i);
+            lanes.computeIfAbsent(request.lane(), any -> new ArrayDeque<>()).addFirst(request);
+        }
+        size += requests.size();
+        wakeWorkers();
+    }
+
+    /** Keeps a lane's requests from being taken until {@link #resume} is called. */
+    synchronized void pause(Object lane) {
+        pausedLanes.add(lane);
+    }
+
+    synchronized void resume(Object lane) {
+        pausedLanes.remove(lane);
+        wakeWorkers();
+    }
+
+    /** Holds back requests, and later ones with the same order key. Returns those to pass to {@link #release}. */
+    synchronized List<Request<?, ?>> hold(List<? extends Request<?, ?>> requests) {
+        List<Request<?, ?>> leaders = new ArrayList<>();
+        for (Request<?, ?> request : requests) {
+            List<Request<?, ?>> group = held.computeIfAbsent(holdKey(request), any -> new ArrayList<>());
+            if (group.isEmpty()) {
+                leaders.add(request);
+            }
+            group.add(request);
+        }
+        size += requests.size();
+        return leaders;
+    }
+
+    synchronized void release(Request<?, ?> leader) {
+        List<Request<?, ?>> group = Objects.requireNonNullElse(held.remove(holdKey(leader)), List.of());
+        size -= group.size();
+        putBack(group);
     }
 
     /** Removes and returns the requests that satisfy a condition. */
     synchronized List<Request<?, ?>> removeIf(Predicate<Request<?, ?>> condition) {
         List<Request<?, ?>> removed = new ArrayList<>();
-        for (Deque<Request<?, ?>> waiting : queued.values()) {
-            waiting.removeIf(request -> condition.test(request) && removed.add(request));
-        }
-        queued.values().removeIf(Deque::isEmpty);
+        Predicate<Request<?, ?>> remove = request -> condition.test(request) && removed.add(request);
+        lanes.values().forEach(waiting -> waiting.removeIf(remove));
+        lanes.values().removeIf(Deque::isEmpty);
+        held.values().forEach(group -> group.removeIf(remove));
+        held.values().removeIf(List::isEmpty);
         size -= removed.size();
+        wakeWorkers();
         return removed;
     }
 
@@ -128,6 +188,31 @@ public final class RequestQueue {
             closedReason = reason;
         }
         notifyAll();
+    }
+
+    private @Nullable Object nextLane() {
+        for (Object lane : lanes.keySet()) {
+            if (!pausedLanes.contains(lane)) {
+                return lane;
+            }
+        }
+        return null;
+    }
+
+    private boolean isDrained() {
+        return closedReason != null && size == 0;
+    }
+
+    private void wakeWorkers() {
+        if (isDrained()) {
+            notifyAll();
+        } else if (nextLane() != null) {
+            notify();
+        }
+    }
+
+    private static Object holdKey(Request<?, ?> request) {
+        return Objects.requireNonNullElse(request.orderKey(), request);
     }
 
     private static <A> long bytesOf(Request<A, ?> request) {

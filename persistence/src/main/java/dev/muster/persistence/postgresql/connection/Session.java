@@ -1,24 +1,26 @@
 package dev.muster.persistence.postgresql.connection;
 
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.postgresql.util.PSQLWarning;
 
 /**
- * One thread's connection. Every call is one round trip and one transaction, and leaves no state in the server's
+ * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary, and leaves no state in the server's
  * session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
  */
 public final class Session {
+    private static final String START_WRITER = """
+            WITH started AS (SELECT muster.start_writer(?, ?, ?, ?)), removed AS (
+                DELETE FROM muster.writer WHERE id = (SELECT id FROM muster.writer WHERE id = ? FOR UPDATE SKIP LOCKED))
+            SELECT * FROM started""";
+
     private final Connection connection;
     private final Database database;
     private final WriteCounter counter;
+    private final Transaction transaction;
 
     /** Receives the rows of a result, one at a time. */
     public interface RowHandler {
@@ -34,11 +36,12 @@ public final class Session {
         this.connection = connection;
         this.database = database;
         this.counter = counter;
+        this.transaction = new Transaction(connection, database.settings());
     }
 
     /** Runs a statement whose loss need not be detected. */
     public void query(String sql, List<?> arguments, RowHandler handler) throws SQLException {
-        execute(sql, null, arguments, handler);
+        transaction.commit(sql, arguments, () -> {}, handler);
     }
 
     /** Like {@link #query}, but returns the rows. */
@@ -55,13 +58,14 @@ public final class Session {
         if (counter.needsNewRow()) {
             WriteCounter.Count previous = counter.lastAcknowledged();
             counter.abandonRow();
-            execute(
-                    "SELECT muster.start_writer(?, ?, ?, ?)",
-                    counter.next(),
-                    previous == null ? List.of(0L, 0L) : List.of(previous.writerId(), previous.writes()),
+            count(
+                    START_WRITER,
+                    previous == null
+                            ? List.of(0L, 0L, counter.obsoleteWriterId())
+                            : List.of(previous.writerId(), previous.writes(), counter.obsoleteWriterId()),
                     row -> {});
         }
-        execute(sql, counter.next(), arguments, handler);
+        count(sql, arguments, handler);
     }
 
     /** Prepends the two arguments of {@code check_writes} for all threads of this node. */
@@ -87,43 +91,17 @@ public final class Session {
         return connection;
     }
 
-    private void execute(String sql, WriteCounter.@Nullable Count count, List<?> arguments, RowHandler handler)
-            throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(
-                PostgresqlSchema.qualify(sql, database.settings().schema()))) {
-            int index = 1;
-            if (count != null) {
-                statement.setLong(index++, count.writerId());
-                statement.setLong(index++, count.writes());
-            }
-            for (Object argument : arguments) {
-                statement.setObject(index++, argument);
-            }
-            boolean hasRows = statement.execute();
-            requireReplicated(statement.getWarnings());
-            if (count != null) {
-                counter.onAcknowledged(count);
-            }
-            if (hasRows) {
-                ResultSet rows = statement.getResultSet();
-                while (rows.next()) {
-                    handler.accept(rows);
-                }
-            }
-        }
+    /** Runs a statement and rolls it back. */
+    void rehearse(String sql, List<?> arguments) throws SQLException {
+        transaction.rehearse(sql, arguments);
     }
 
-    /**
-     * If the wait for a synchronous standby is canceled, the server reports success with only a warning, although a
-     * failover could still lose the commit.
-     */
-    private static void requireReplicated(@Nullable SQLWarning first) throws SQLException {
-        for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
-            if (warning instanceof PSQLWarning fromServer
-                    && "SyncRepWaitForLSN"
-                            .equals(fromServer.getServerErrorMessage().getRoutine())) {
-                throw new SQLException("the wait for a synchronous standby was canceled", "08007", warning);
-            }
-        }
+    private void count(String sql, List<?> arguments, RowHandler handler) throws SQLException {
+        WriteCounter.Count count = counter.next();
+        List<Object> all = new ArrayList<>(arguments.size() + 2);
+        all.add(count.writerId());
+        all.add(count.writes());
+        all.addAll(arguments);
+        transaction.commit(sql, all, () -> counter.onAcknowledged(count), handler);
     }
 }

@@ -8,8 +8,11 @@ import java.util.Objects;
 
 /** Classifies the errors of PostgreSQL and its driver by their SQLSTATE. */
 public final class SqlErrors {
-    /** Raised by the store's functions if a writer's count has gone back. */
-    static final String WRITES_LOST = "MU001";
+    /** Raised by the store's functions if a writer's count has gone back. A new connection has to confirm that. */
+    static final String WRITES_MISSING = "MU001";
+
+    /** Thrown on the client once the primary of this node's store has shown that it lacks acknowledged writes. */
+    static final String WRITES_LOST = "MU004";
 
     /** Raised by {@code read_log} for an offset from a lost part of the log. */
     public static final String UNKNOWN_OFFSET = "MU002";
@@ -17,6 +20,11 @@ public final class SqlErrors {
     /** Thrown on the client if the server or the schema must be changed before the store can use it. */
     private static final String UNSUITABLE = "MU003";
 
+    static final String NOT_PRIMARY = "the server is a standby or read-only; connect to the primary";
+
+    private static final String READ_ONLY = "25006";
+    private static final String UNIQUE_VIOLATION = "23505";
+    private static final String INSUFFICIENT_PRIVILEGE = "42501";
     private static final String DISK_FULL = "53100";
     private static final String INVALID_PASSWORD = "28P01";
 
@@ -24,9 +32,9 @@ public final class SqlErrors {
     enum Category {
         /** The connection is unusable, and the statement may or may not have been committed. */
         CONNECTION,
-        /** The statement was rolled back because of another transaction, and can be repeated. */
+        /** The statement was rolled back because of another transaction or a time limit, and can be repeated. */
         CONTENTION,
-        /** The data of one request caused the error. */
+        /** The data of one request may have caused the error. */
         DATA,
         /** The statement was rolled back, and will fail until an operator acts. */
         SERVER
@@ -42,7 +50,7 @@ public final class SqlErrors {
         if (state.matches("40...|55P03|57014")) {
             return Category.CONTENTION;
         }
-        return state.matches("(2[123]|54|XX)...") || state.equals(UNKNOWN_OFFSET) ? Category.DATA : Category.SERVER;
+        return state.matches("(2[123]|54|P0|XX)...") || state.equals(UNKNOWN_OFFSET) ? Category.DATA : Category.SERVER;
     }
 
     /**
@@ -72,8 +80,11 @@ public final class SqlErrors {
 
     /** Returns one line with the database and the cause. */
     public static String describe(PostgresqlSettings settings, SQLException error) {
-        if (stateOf(error).equals(WRITES_LOST)) {
+        if (stateOf(error).equals(WRITES_LOST) || stateOf(error).equals(WRITES_MISSING)) {
             return describeLoss(settings);
+        }
+        if (stateOf(error).equals(READ_ONLY)) {
+            return "Cannot use " + settings.describe() + ": " + NOT_PRIMARY;
         }
         String reason = error.getCause() instanceof SocketTimeoutException
                 ? "the server did not respond in time"
@@ -81,14 +92,33 @@ public final class SqlErrors {
         String cause = error.getCause() instanceof UnknownHostException unknown
                 ? " Unknown host: " + unknown.getMessage()
                 : "";
-        return "Cannot use " + settings.describe() + ": " + reason + cause + loginHint(settings, error);
+        return "Cannot use " + settings.describe() + ": " + reason + cause + remedy(settings, error);
+    }
+
+    /** Returns a clause with the remedy, unless the server's message makes it obvious. */
+    private static String remedy(PostgresqlSettings settings, SQLException error) {
+        return switch (stateOf(error)) {
+            case INVALID_PASSWORD -> settings.dataSource() == null ? loginHint(settings) : "";
+            case INSUFFICIENT_PRIVILEGE ->
+                "; the user needs CONNECT on the database, USAGE on the schema " + settings.schema()
+                        + ", SELECT, INSERT, UPDATE and DELETE on its tables, and EXECUTE on its functions";
+            case DISK_FULL -> "; free space on the server";
+            case UNIQUE_VIOLATION ->
+                String.valueOf(error.getMessage()).matches("(?s).*\\b(entity|pending)_pkey\\b.*")
+                        ? "; a sequence is behind its table, as after logical replication; run: muster ctl schema --apply"
+                        : "";
+            default -> "";
+        };
+    }
+
+    static String describeUndurable(String setting) {
+        return setting
+                + " is off, so a crash of the server could lose acknowledged writes; turn it on, or accept that with "
+                + PostgresqlSettings.ROOT + ".require-durable-commits = off";
     }
 
     /** Names a likely cause of a rejected login that the server's message does not reveal. */
-    private static String loginHint(PostgresqlSettings settings, SQLException error) {
-        if (settings.dataSource() != null || !stateOf(error).equals(INVALID_PASSWORD)) {
-            return "";
-        }
+    private static String loginHint(PostgresqlSettings settings) {
         if (settings.user().isEmpty() && !settings.url().matches(".*[?&]user=.*")) {
             return "; " + PostgresqlSettings.ROOT + ".user is not set";
         }
@@ -102,6 +132,11 @@ public final class SqlErrors {
 
     static SQLException unsuitable(String reason) {
         return new SQLException(reason, UNSUITABLE);
+    }
+
+    /** Returns an error that makes the worker replace its connection, which confirms or refutes the loss. */
+    static SQLException unconfirmedLoss(SQLException missing) {
+        return new SQLException("the server appears to lack acknowledged writes", "08000", missing);
     }
 
     static String describeLoss(PostgresqlSettings settings) {

@@ -49,10 +49,8 @@ public final class StartupCheck {
             }
             long marker = RandomIds.next();
             try (PreparedStatement insert = connection.prepareStatement(PostgresqlSchema.qualify(
-                    "WITH expired AS (DELETE FROM muster.writer WHERE seen_at < now() - make_interval(days => ?)) INSERT INTO muster.writer (id, writes) VALUES (?, 0)",
-                    settings.schema()))) {
-                insert.setInt(1, (int) WriteCounter.ROW_RETENTION.toDays());
-                insert.setLong(2, marker);
+                    "INSERT INTO muster.writer (id, writes) VALUES (?, 0)", settings.schema()))) {
+                insert.setLong(1, marker);
                 insert.execute();
             }
             tryUpgrade(connection, settings);

@@ -6,7 +6,13 @@ import dev.muster.persistence.StoreFault;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +23,14 @@ import org.jspecify.annotations.Nullable;
  * <p>If the connection fails, the worker sends the same batch on a new one until the requests expire, so a short outage
  * or a failover reaches no caller. It never cancels a statement, because canceling a commit that waits for a standby
  * would make it look successful. It abandons the connection instead.
+ *
+ * <p>If a statement is rolled back, the worker halves the batch until it has isolated the request with bad data or a
+ * locked row. A locked table affects the whole batch, which goes back to the queue.
  */
 final class Worker {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+    private static final Duration LOCKED_TABLE_PAUSE = Duration.ofMillis(250);
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(500));
 
     private final NodeThreads threads;
@@ -39,9 +49,12 @@ final class Worker {
     /** When the running attempt to connect began, or null if there is none. */
     private volatile @Nullable Long connectingSinceNanos;
 
-    private long timeoutsBeforeSession;
+    private volatile long timeoutsBeforeSession;
     private long lastUsedNanos;
     private int consecutiveFailures;
+
+    /** A statement that had no effect, with the obstacle if it can be repeated. */
+    private record Rollback(SQLException error, @Nullable Obstacle obstacle) {}
 
     Worker(Database database, NodeThreads threads, RequestQueue queue, String name) {
         this.database = database;
@@ -58,8 +71,20 @@ final class Worker {
         return counter;
     }
 
+    RequestQueue queue() {
+        return queue;
+    }
+
+    boolean isConnected() {
+        return session != null && fault == null && timeoutsBeforeSession == database.timeouts();
+    }
+
+    /** Returns why this worker has no connection, unless another one is doing its work. */
     @Nullable
     StoreFault fault() {
+        if (database.hasConnectedSibling(this)) {
+            return null;
+        }
         Long since = connectingSinceNanos;
         StoreFault last = fault;
         // Nothing limits how long a DataSource blocks.
@@ -102,7 +127,10 @@ final class Worker {
         try {
             List<Request<?, ?>> batch;
             while ((batch = queue.take(fault == null ? MAX_IDLE : PROBE_INTERVAL)) != null) {
-                if (!batch.isEmpty()) {
+                if (!batch.isEmpty() && !isConnected() && database.hasConnectedSibling(this)) {
+                    queue.putBack(batch);
+                    connectWithoutBatch();
+                } else if (!batch.isEmpty()) {
                     serve(batch.get(0).operation(), batch);
                 } else if (fault != null) {
                     probe();
@@ -119,7 +147,7 @@ final class Worker {
     private <A, R> void serve(Operation<A, R> operation, List<Request<?, ?>> batch) {
         currentBatch = batch;
         try {
-            execute(operation, (List<Request<A, R>>) (List<?>) batch);
+            executeInParts(operation, (List<Request<A, R>>) (List<?>) batch);
         } catch (InterruptedException | RuntimeException | Error unexpected) {
             discardConnection();
             batch.forEach(request -> request.abandon(unexpected));
@@ -129,31 +157,68 @@ final class Worker {
         }
     }
 
-    private <A, R> void execute(Operation<A, R> operation, List<Request<A, R>> batch) throws InterruptedException {
+    private <A, R> void executeInParts(Operation<A, R> operation, List<Request<A, R>> batch)
+            throws InterruptedException {
+        Deque<List<Request<A, R>>> parts = new ArrayDeque<>(List.of(batch));
+        List<Request<A, R>> deferred = new ArrayList<>();
+        List<Request<A, R>> blocked = new ArrayList<>();
+        while (!parts.isEmpty()) {
+            List<Request<A, R>> part = deferFollowers(parts.pop(), deferred);
+            Rollback rollback = execute(operation, part, deferred);
+            if (rollback == null) {
+                continue;
+            }
+            Obstacle obstacle = rollback.obstacle();
+            if (obstacle != null && obstacle.kind() == Obstacle.Kind.LOCKED_TABLE) {
+                blocked.addAll(part);
+                parts.forEach(blocked::addAll);
+                parts.clear();
+                blocked.forEach(request -> request.setObstacle(obstacle));
+            } else if (part.size() > 1 && SqlErrors.categoryOf(rollback.error()) != SqlErrors.Category.SERVER) {
+                parts.push(part.subList(part.size() / 2, part.size()));
+                parts.push(part.subList(0, part.size() / 2));
+            } else if (obstacle != null) {
+                part.forEach(request -> request.setObstacle(obstacle));
+                deferred.addAll(part);
+            } else {
+                for (Request<A, R> request : part) {
+                    database.health().onRejected(request, rollback.error());
+                    request.abandon(database.toException(rollback.error()));
+                }
+            }
+        }
+        retryLater(deferred, blocked);
+    }
+
+    /** Moves the requests that must not overtake a deferred one to {@code deferred}, and returns the others. */
+    private static <A, R> List<Request<A, R>> deferFollowers(List<Request<A, R>> part, List<Request<A, R>> deferred) {
+        if (deferred.isEmpty()) {
+            return part;
+        }
+        Set<Object> keys = new HashSet<>();
+        deferred.stream().map(Request::orderKey).filter(Objects::nonNull).forEach(keys::add);
+        List<Request<A, R>> others = new ArrayList<>();
+        part.forEach(request -> (keys.contains(request.orderKey()) ? deferred : others).add(request));
+        return others;
+    }
+
+    /**
+     * Sends requests until the server has responded or they have failed, and adds those that remain undecided to
+     * {@code deferred}. Returns null unless the statement was rolled back.
+     */
+    private <A, R> @Nullable Rollback execute(
+            Operation<A, R> operation, List<Request<A, R>> batch, List<Request<A, R>> deferred)
+            throws InterruptedException {
         while (!batch.stream().allMatch(Request::isAbandoned)) {
             List<Request<A, R>> sent = List.of();
             try {
                 Session open = getOrOpenSession();
                 sent = batch.stream().filter(Request::tryStartAttempt).toList();
-                if (!sent.isEmpty()) {
-                    sentNanos = System.nanoTime();
-                    operation.execute(open, sent);
-                    sentNanos = null;
-                    onSuccess();
-                    sent.stream()
-                            .filter(request -> !request.completeIfDecided())
-                            .forEach(this::defer);
-                }
-                return;
+                return sent.isEmpty() ? null : send(open, operation, sent, deferred);
             } catch (SQLException error) {
-                sentNanos = null;
-                if (!sent.isEmpty() && SqlErrors.wasRolledBack(error)) {
-                    onRolledBack(operation, sent, error);
-                    return;
-                }
                 sent.forEach(request -> request.endAttempt(true));
                 database.countUnknownOutcomes(sent.stream()
-                        .filter(request -> operation.describeWrite(request.argument()) != null)
+                        .filter(request -> request.mayHaveBeenApplied() && request.describeWrite() != null)
                         .count());
                 discardConnection();
                 // One failure is no fault yet, because idle connections are closed by servers and firewalls.
@@ -164,43 +229,92 @@ final class Worker {
                                 || error.getCause() instanceof SocketTimeoutException);
                 if (!SqlErrors.isTransient(error) || database.isClosed()) {
                     batch.forEach(request -> request.abandon(database.toException(error)));
-                    return;
+                    return null;
                 }
-                TimeUnit.NANOSECONDS.sleep(BACKOFF.jitteredNanos(
-                        consecutiveFailures, ThreadLocalRandom.current().nextDouble()));
+                backOff();
             }
+        }
+        return null;
+    }
+
+    private <A, R> @Nullable Rollback send(
+            Session open, Operation<A, R> operation, List<Request<A, R>> sent, List<Request<A, R>> deferred)
+            throws SQLException {
+        sentNanos = System.nanoTime();
+        try {
+            operation.execute(open, sent);
+        } catch (SQLException error) {
+            if (!SqlErrors.wasRolledBack(error)) {
+                throw error;
+            }
+            sent.forEach(request -> request.endAttempt(false));
+            if (SqlErrors.stateOf(error).equals(SqlErrors.WRITES_MISSING)) {
+                throw SqlErrors.unconfirmedLoss(error);
+            }
+            boolean isContention = SqlErrors.categoryOf(error) == SqlErrors.Category.CONTENTION;
+            return new Rollback(error, isContention ? Obstacle.find(open, error) : null);
+        } finally {
+            sentNanos = null;
+        }
+        onSuccess();
+        database.health().onSucceeded(sent.get(0));
+        for (Request<A, R> request : sent) {
+            if (!request.completeIfDecided()) {
+                request.setObstacle(Obstacle.LOCKED_ROW);
+                deferred.add(request);
+            }
+        }
+        return null;
+    }
+
+    private void retryLater(List<? extends Request<?, ?>> deferred, List<? extends Request<?, ?>> blocked) {
+        if (deferred.isEmpty() && blocked.isEmpty()) {
+            return;
+        }
+        if (database.isClosed()) {
+            IllegalStateException closed = new IllegalStateException(database.closedMessage());
+            deferred.forEach(request -> request.abandon(closed));
+            blocked.forEach(request -> request.abandon(closed));
+            return;
+        }
+        // The blocked requests are the later ones, so the deferred ones have to return to the lane after them.
+        List<Request<?, ?>> leaders = queue.hold(deferred);
+        if (!blocked.isEmpty()) {
+            Object lane = blocked.get(0).lane();
+            queue.pause(lane);
+            queue.putBack(blocked);
+            Runnable resume = () -> queue.resume(lane);
+            database.schedule(LOCKED_TABLE_PAUSE, resume, resume);
+        }
+        for (Request<?, ?> leader : leaders) {
+            Runnable release = () -> queue.release(leader);
+            database.schedule(leader.nextDeferral(), release, release);
         }
     }
 
-    private <A, R> void onRolledBack(Operation<A, R> operation, List<Request<A, R>> batch, SQLException error)
-            throws InterruptedException {
-        batch.forEach(request -> request.endAttempt(false));
-        SqlErrors.Category category = SqlErrors.categoryOf(error);
-        if (category != SqlErrors.Category.SERVER && batch.size() > 1) {
-            // Halving isolates the request that has bad data or waits for a lock.
-            execute(operation, batch.subList(0, batch.size() / 2));
-            execute(operation, batch.subList(batch.size() / 2, batch.size()));
-        } else if (category == SqlErrors.Category.CONTENTION) {
-            batch.forEach(this::defer);
-        } else {
-            if (category == SqlErrors.Category.SERVER) {
-                onFailure(error, true);
+    /** Connects while another worker serves the queue, because the server or the pool may have no connection left. */
+    @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the thread must survive.
+    private void connectWithoutBatch() {
+        try {
+            try {
+                getOrOpenSession();
+                onSuccess();
+                lastUsedNanos = System.nanoTime();
+            } catch (SQLException error) {
+                onFailure(error, false);
+                backOff();
+            } catch (RuntimeException | Error unexpected) {
+                consecutiveFailures++;
+                backOff();
             }
-            batch.forEach(request -> request.abandon(database.toException(error)));
+        } catch (InterruptedException ignored) {
+            // Only closing the queue ends a worker.
         }
     }
 
-    private void defer(Request<?, ?> request) {
-        if (request.isExpired(System.nanoTime())) {
-            request.abandon(new IllegalStateException("Timed out after "
-                    + database.settings().timeout().toSeconds() + " s, because another transaction in "
-                    + database.settings().describe() + " holds a lock. Look for it in pg_stat_activity."));
-        } else {
-            database.schedule(
-                    request.nextDeferral(),
-                    () -> queue.add(request),
-                    () -> request.abandon(new IllegalStateException(database.closedMessage())));
-        }
+    private void backOff() throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(BACKOFF.jitteredNanos(
+                consecutiveFailures, ThreadLocalRandom.current().nextDouble()));
     }
 
     /** Tries a write, so that a fault clears even if it has stopped all traffic to this node. */
@@ -211,7 +325,11 @@ final class Worker {
             onSuccess();
         } catch (SQLException error) {
             discardConnection();
-            onFailure(error, true);
+            onFailure(
+                    SqlErrors.stateOf(error).equals(SqlErrors.WRITES_MISSING)
+                            ? SqlErrors.unconfirmedLoss(error)
+                            : error,
+                    true);
         } catch (RuntimeException | Error unexpected) {
             discardConnection();
         }

@@ -9,15 +9,22 @@ import org.jspecify.annotations.Nullable;
  * <p>A standby receives commits in order. A server that has each thread's last acknowledged transaction therefore has
  * everything that this node was ever promised, and one that lacks it has lost writes. Neither the timeline nor the
  * system identifier could prove that.
+ *
+ * <p>While a transaction with an old snapshot is open, the server keeps every version of a row, and each update has to
+ * walk over them. A thread therefore moves on to a new row regularly. It then removes the row before the previous one,
+ * but not the previous one itself, which remains its only evidence if the move is never acknowledged.
  */
 final class WriteCounter {
-    /** Rows that were not written for this long are removed when a node starts. */
+    /** Rows that were not written for this long are removed. They are the last ones of nodes that have stopped. */
     static final Duration ROW_RETENTION = Duration.ofDays(7);
 
     /**
      * How long a count is checked. It is far below {@link #ROW_RETENTION}, so a removed row never looks like a loss.
      */
     private static final Duration MAX_AGE = Duration.ofDays(1);
+
+    /** The versions of a row fill one or two pages. */
+    private static final int MAX_WRITES_PER_ROW = 200;
 
     /** A writer's row, as it is after one of its transactions. */
     record Count(long writerId, long writes, long atNanos) {
@@ -28,6 +35,7 @@ final class WriteCounter {
 
     private volatile @Nullable Count acknowledged;
     private boolean needsNewRow;
+    private long obsoleteWriterId;
 
     /** Returns whether the next transaction must call {@code start_writer}. Only the owning thread calls this. */
     boolean needsNewRow() {
@@ -43,8 +51,17 @@ final class WriteCounter {
     }
 
     void onAcknowledged(Count count) {
+        Count last = acknowledged;
+        if (last != null && last.writerId() != count.writerId()) {
+            obsoleteWriterId = last.writerId();
+        }
         acknowledged = count;
-        needsNewRow = false;
+        needsNewRow = count.writes() >= MAX_WRITES_PER_ROW;
+    }
+
+    /** Returns the row that was in use before the acknowledged one, or 0. Only the owning thread calls this. */
+    long obsoleteWriterId() {
+        return obsoleteWriterId;
     }
 
     /** Moves on to another row, because an abandoned transaction may hold the lock on the current one. */
