@@ -36,6 +36,16 @@ class CassandraErasureIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    @ClusterTest(
+            nodes = 1,
+            setup = ProjectedDiaries.class,
+            jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=erased_projection"})
+    void a_consumer_gets_each_erasure_in_order_with_the_events(Cluster cluster) {
+        ProjectionErasureScenario.run(cluster);
+    }
+
     /** Returns each row as its persistence id followed by its payload. */
     private static List<String> stored(CqlSession session, String table) {
         List<String> rows = new ArrayList<>();
@@ -45,6 +55,14 @@ class CassandraErasureIT {
                     + (payload == null ? "" : StandardCharsets.ISO_8859_1.decode(payload)));
         }
         return rows;
+    }
+
+    static final class ProjectedDiaries implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            new OnCassandra().prepare(name, node);
+            new ProjectionErasureScenario().prepare(name, node);
+        }
     }
 
     static final class Diaries implements NodeSetup {

@@ -31,6 +31,12 @@ class PostgresqlErasureIT extends PostgresqlFixture {
                         + (table.equals("event") ? " LEFT JOIN " + schema + ".entity USING (key)" : "")));
     }
 
+    @Test
+    @ClusterTest(nodes = 1, setup = ProjectionErasureScenario.class)
+    void a_consumer_gets_each_erasure_in_order_with_the_events(Cluster cluster) {
+        ProjectionErasureScenario.run(cluster);
+    }
+
     @AfterAll
     void requireSchemaDropped() {
         if (primary != null) {

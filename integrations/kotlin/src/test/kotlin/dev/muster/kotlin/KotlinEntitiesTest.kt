@@ -1,5 +1,6 @@
 package dev.muster.kotlin
 
+import dev.muster.runtime.ApplicationKit
 import dev.muster.runtime.Node
 import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Entity
@@ -11,6 +12,7 @@ import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
 import java.io.IOException
 import java.nio.file.Path
+import java.util.concurrent.CompletableFuture.completedFuture
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatCode
 import org.assertj.core.api.Assertions.assertThatThrownBy
@@ -116,15 +118,37 @@ class KotlinEntitiesTest {
 
         data object Audit : Request<Purse, Unit>
 
+        data object Close : Request<Purse, Unit>
+
         data class Add(val cents: Long) : Request<Purse, Money>
 
         init {
             upcast(FirstAdded::class.java) { Added(it.euros * 100) }
             on(Audit::class.java) { throw IOException("the auditor is offline") }
+            on(Close::class.java) { forget().thenReply { } }
             on(Add::class.java) { add -> persist(Added(add.cents)).thenReply { it } }
         }
 
         override fun apply(state: Money, event: Added) = Money(state.cents + event.cents, state.additions + 1)
+    }
+
+    @Test
+    fun a_consumer_takes_a_second_lambda_for_erasures() {
+        val calls = mutableListOf<String>()
+        val node = Node.named("purses")
+            .entity(Purse::class.java, ::Purse)
+            .consumer("senders", Purse::class.java, { _, _ -> }) { erasure, _ -> calls.add(erasure.entityId()) }
+            .consumer("functions", Purse::class.java, { _ -> completedFuture(true) }) { erasure ->
+                completedFuture(calls.add(erasure.entityId()))
+            }
+
+        ApplicationKit.of(node, 1).use { app ->
+            app.entity(Purse::class.java, "p").await(Purse.Add(1))
+            app.entity(Purse::class.java, "p").await(Purse.Close)
+            app.settle()
+        }
+
+        assertThat(calls).containsExactly("p", "p")
     }
 
     @Test
