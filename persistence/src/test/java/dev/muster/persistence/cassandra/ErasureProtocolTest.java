@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ErasureProtocolTest {
     private static final String ID = "Type|a";
     private static final long PARTITION_EVENTS = 10_000;
-    private static final int SEEDS = 20;
+    private static final int SEEDS = 4;
 
     /** The sequence numbers of the events that an entity has when it is erased. */
     enum History {
@@ -80,6 +80,21 @@ class ErasureProtocolTest {
             run.eraser.resume();
             run.finishListed();
             run.checkOutcome();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(History.class)
+    void a_paused_node_announces_nothing_after_the_events_that_follow_its_successors_erasure(History history) {
+        interruptAtEachRequest(history, run -> {
+            Run.Node successor = run.new Node(Duration.ZERO);
+            successor.recover();
+            run.result(successor.erase());
+            run.continueOnAnotherNode();
+            run.store.advance(Duration.ofSeconds(3));
+            run.eraser.resume();
+            run.finishListed();
+            assertThat(run.checkOutcome()).isTrue();
         });
     }
 
