@@ -129,6 +129,28 @@ class PostgresqlSchemaTest {
 
     @Test
     @Tag("slow")
+    void neither_a_failed_nor_a_successful_upgrade_fails_a_write() throws SQLException {
+        gatherStatistics();
+        try (StoreClient node = new StoreClient(url, "create-schema = off");
+                WriteLoad load = new WriteLoad(node)) {
+            load.awaitWrites(100);
+            try (Connection dump = begin(url, "LOCK muster.state IN ACCESS SHARE MODE")) {
+                assertThatThrownBy(() -> sql(url, UPGRADE)).hasMessageContaining("lock timeout");
+                dump.rollback();
+            }
+            load.awaitWrites(100);
+
+            eventually().ignoreExceptions().until(() -> sql(url, UPGRADE) == 0);
+
+            eventually().until(node.store.database()::isSchemaUpgraded);
+            load.awaitWrites(100);
+            assertThat(load.failedWrites()).isZero();
+            load.verify();
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void a_node_that_may_not_upgrade_logs_the_command_and_notices_the_upgrade() {
         String user = createRole("node");
         sql(url, """
