@@ -41,6 +41,11 @@
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
+      <artifactId>muster-cassandra-server</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
       <artifactId>muster-crdt</artifactId>
     </dependency>
     <!-- Needed only for the architecture tests, which check the structure of all modules here. -->
