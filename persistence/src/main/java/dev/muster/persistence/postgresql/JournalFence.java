@@ -21,7 +21,7 @@ record JournalFence(long key, long epoch, long owner, long lastNr) {
      * version 1 of the schema lacks.
      */
     static @Nullable JournalFence find(Session session, byte[] id) throws SQLException {
-        List<JournalFence> found = session.list(
+        List<JournalFence> found = session.listWithNewPlan(
                 "SELECT key, epoch, owner, last_nr FROM muster.entity WHERE id >= ? AND id <= ? ORDER BY id DESC LIMIT 1",
                 List.of(id, id),
                 row -> read(row.getLong("key"), row));

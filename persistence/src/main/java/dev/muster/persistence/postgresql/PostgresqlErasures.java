@@ -47,7 +47,7 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
                 .cleanup()
                 .run(session -> !session.isSchemaUpgraded()
                         ? List.of()
-                        : session.list(
+                        : session.listWithNewPlan(
                                 SELECT_UNFINISHED,
                                 List.of(limit),
                                 row -> new Unfinished(
@@ -60,7 +60,7 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
     public CompletableFuture<?> finish(Unfinished erasure) {
         return context.database()
                 .cleanup()
-                .run(session -> session.list(
+                .run(session -> session.listWithNewPlan(
                         "SELECT key FROM muster.entity WHERE id = ?",
                         List.of(RowFormat.encodeId(erasure.persistenceId())),
                         row -> row.getLong(1)))
@@ -75,7 +75,7 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
                     long afterKey = Long.parseLong(after.orElse("0"));
                     return context.database()
                             .cleanup()
-                            .run(session -> session.list(
+                            .run(session -> session.listWithNewPlan(
                                     SELECT_LEFTOVERS,
                                     List.of(afterKey, ENTITIES_PER_SWEEP_STEP),
                                     row -> new Examined(

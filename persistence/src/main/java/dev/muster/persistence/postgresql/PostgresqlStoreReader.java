@@ -55,7 +55,7 @@ final class PostgresqlStoreReader extends StoreReader {
                 RowFormat.encodeId(entityType + (char) ('|' + 1)));
         List<ScannedRow> scanned = await(context.database()
                 .reads()
-                .run(session -> session.list(query, arguments, row -> {
+                .run(session -> session.listWithNewPlan(query, arguments, row -> {
                     String id = new String(row.getBytes(1), StandardCharsets.UTF_8).substring(prefix.length());
                     boolean isDeleted = row.getBoolean(2);
                     boolean isListed = source == IdSource.STATES

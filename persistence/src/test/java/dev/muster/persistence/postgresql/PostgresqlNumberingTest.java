@@ -36,6 +36,7 @@ class PostgresqlNumberingTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 6000})
     void a_slow_commit_is_numbered_after_many_later_ones(int batches) {
+        writeAndPoll(client, 2);
         try (SqlClient slow = beginWrite(batches)) {
             writeAndPoll(client, 5);
 
@@ -43,8 +44,8 @@ class PostgresqlNumberingTest {
             client.advanceLog();
         }
 
-        assertThat(client.number(LOGGED)).isEqualTo(500 + batches);
-        assertThat(client.number("SELECT muster.log_head()")).isEqualTo(500 + batches);
+        assertThat(client.number(LOGGED)).isEqualTo(700 + batches);
+        assertThat(client.number("SELECT muster.log_head()")).isEqualTo(700 + batches);
     }
 
     @Test
@@ -80,13 +81,16 @@ class PostgresqlNumberingTest {
     }
 
     @Test
-    void an_idle_poll_writes_nothing() {
-        writeAndPoll(client, 3);
+    void idle_polls_pass_a_gap_and_then_write_nothing() {
+        writeAndPoll(client, 1);
+        client.run("SELECT nextval('muster.pending_batch_seq'); " + insert(1));
+        client.advanceLog();
         client.advanceLog();
 
         client.run("BEGIN");
         client.advanceLog();
 
+        assertThat(client.number(SETTLED)).isEqualTo(102);
         assertThat(client.value("SELECT pg_current_xact_id_if_assigned() IS NULL"))
                 .isEqualTo("t");
     }

@@ -52,6 +52,14 @@ public final class Session {
     }
 
     /**
+     * Like {@link #list}, for a query that reads a growing table directly. If the driver uses named statements, the
+     * server could otherwise keep a plan that it made while the table was small.
+     */
+    public <T> List<T> listWithNewPlan(String sql, List<?> arguments, RowMapper<T> mapper) throws SQLException {
+        return list("SET LOCAL plan_cache_mode = force_custom_plan;" + Transaction.MARKER + sql, arguments, mapper);
+    }
+
+    /**
      * Calls a function that writes. Its first two parameters, which it passes to {@code count_write}, are bound here.
      */
     public void write(String sql, List<?> arguments, RowHandler handler) throws SQLException {

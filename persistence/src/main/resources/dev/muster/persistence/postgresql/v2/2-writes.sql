@@ -111,9 +111,10 @@ END $$;
 
 -- Part of advance_log, which holds the lock. Numbers committed batches, and returns whether more may be left.
 --
--- A writer locks pending before it draws its batch. So a batch below one that an earlier call has seen belongs to a
--- transaction that has ended or that writers_of lists now. Once those have ended too, the next scan sees all that they
--- committed, and the bound can pass it. Transactions that do not write to pending never hold the bound back.
+-- The bound passes batches that follow it without a gap. A gap is a write that has failed or has yet to commit. A writer
+-- locks pending before it draws its batch, so a gap below a batch that an earlier call has seen belongs to a transaction
+-- that has ended or that writers_of lists now. Once those have ended too, the next scan sees all that they committed,
+-- and the bound can pass the gap. Transactions that do not write to pending never hold the bound back.
 CREATE FUNCTION muster.number_pending(max_unsettled int) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
     max_batches CONSTANT int := 5000;
@@ -130,7 +131,8 @@ BEGIN
             AND current_setting('transaction_isolation') = 'read committed' THEN
         writers := muster.writers_of('muster.pending');
         IF NOT writers && progress.awaited THEN
-            next_settled := CASE WHEN writers = '{}' THEN progress.highest ELSE progress.candidate END;
+            next_settled := greatest(
+                next_settled, CASE WHEN writers = '{}' THEN progress.highest ELSE progress.candidate END);
             progress.candidate := progress.highest;
             progress.awaited := writers;
         END IF;
@@ -158,6 +160,9 @@ BEGIN
         progress.awaited := '{}';
         progress.origin := CASE WHEN numbered < max_batches THEN muster.pending_origin() END;
     ELSE
+        IF last_batch = progress.settled + numbered THEN
+            next_settled := greatest(next_settled, last_batch);
+        END IF;
         progress.settled := CASE WHEN numbered < max_batches THEN next_settled ELSE least(next_settled, last_batch) END;
         progress.highest := greatest(progress.highest, last_batch);
     END IF;
@@ -173,18 +178,16 @@ CREATE OR REPLACE FUNCTION muster.advance_log(
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
 SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
 DECLARE
-    -- A poll passes over up to this many deleted rows. A lower number would read pg_locks more often.
-    max_unsettled CONSTANT int := 64;
     progress muster.log_progress;
 BEGIN
     PERFORM muster.check_writes(writer_ids, write_counts);
     progress := muster.read_log_progress();
     has_backlog := (SELECT batch FROM muster.pending WHERE batch > progress.settled ORDER BY batch LIMIT 1) IS NOT NULL;
-    IF has_backlog OR progress.highest - progress.settled > max_unsettled
-            OR progress.origin IS NULL AND progress.highest > 0 THEN
+    IF has_backlog OR progress.highest > progress.settled THEN
         PERFORM FROM muster.log_cursor WHERE name = 'head' FOR UPDATE SKIP LOCKED;
         IF FOUND THEN
-            has_backlog := muster.number_pending(max_unsettled);
+            -- A busy poll passes over some deleted rows rather than read pg_locks every time.
+            has_backlog := muster.number_pending(max_unsettled => CASE WHEN has_backlog THEN 32 ELSE 0 END);
         END IF;
     END IF;
     last_positions := ARRAY(
