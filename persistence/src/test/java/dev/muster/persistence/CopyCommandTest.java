@@ -49,6 +49,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("real-time")
@@ -304,15 +306,17 @@ class CopyCommandTest {
         assertThat(SqliteFile.check(file)).isNotEmpty();
     }
 
-    @Test
-    void refuses_a_target_on_which_a_node_starts_just_before_the_tables_are_locked()
+    @ParameterizedTest
+    @ValueSource(strings = {"", "&options=-c%20default_transaction_isolation=serializable"})
+    void refuses_a_target_on_which_a_node_starts_just_before_the_tables_are_locked(String parameters)
             throws SQLException, InterruptedException {
         createTables();
         try (Connection node = DriverManager.getConnection(url);
                 Statement statement = node.createStatement()) {
             node.setAutoCommit(false);
             statement.execute("INSERT INTO " + schema + ".writer VALUES (1, 0)");
-            CompletableFuture<String> copy = CompletableFuture.supplyAsync(this::copy);
+            CompletableFuture<String> copy =
+                    CompletableFuture.supplyAsync(() -> run("--to", url + parameters, "--schema", schema));
             while (!copy.isDone() && count(url, schema + ".store WHERE is_importing") == 0) {
                 Thread.sleep(10);
             }

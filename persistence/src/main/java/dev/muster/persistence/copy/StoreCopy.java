@@ -108,6 +108,8 @@ final class StoreCopy {
     private void lockTables() throws SQLException {
         target.setNetworkTimeout(Runnable::run, (int) NETWORK_TIMEOUT.toMillis());
         target.setAutoCommit(false);
+        // At a higher level, the check after the lock would miss a node that has started meanwhile.
+        execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
         execute(SET_TIMEOUTS);
         try {
             execute("LOCK TABLE muster.writer, " + dataTableList());

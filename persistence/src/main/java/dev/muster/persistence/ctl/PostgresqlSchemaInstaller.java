@@ -74,6 +74,7 @@ final class PostgresqlSchemaInstaller {
             report.add("The schema " + schema + " of " + settings.describe() + " has Muster's tables (version "
                     + PostgresqlSchema.LATEST_VERSION + ", identity " + store.identity() + ").");
             connection.setAutoCommit(false);
+            statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             if (role != null) {
                 grant(statement, role);
                 report.add("The role " + role + " has the privileges that nodes need.");

@@ -40,8 +40,11 @@ FOR target IN
             CASE a.attcompression WHEN 'p' THEN 'pglz' WHEN 'l' THEN 'lz4' ELSE 'DEFAULT' END AS compression
         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
         JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'body'
-        WHERE n.oid = this_schema AND c.relname IN ('event', 'snapshot', 'state') AND EXISTS (
-            SELECT FROM pg_stats s WHERE (s.schemaname, s.tablename, s.attname) = (n.nspname, c.relname, a.attname))
+        WHERE n.oid = this_schema AND c.relname IN ('event', 'snapshot', 'state') AND (
+            EXISTS (SELECT FROM pg_stats s
+                    WHERE (s.schemaname, s.tablename, s.attname) = (n.nspname, c.relname, a.attname))
+            -- An older snapshot misses an ANALYZE that has ended while this script was waiting for it.
+            OR current_setting('transaction_isolation') <> 'read committed')
         ORDER BY c.relname LOOP
     BEGIN
         EXECUTE format('ALTER TABLE %s ALTER body TYPE bytea, ALTER body SET STORAGE %s, ALTER body SET COMPRESSION %s',
