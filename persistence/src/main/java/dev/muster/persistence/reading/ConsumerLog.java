@@ -32,7 +32,16 @@ public interface ConsumerLog extends EventLog {
     record Undecodable(Throwable cause) {}
 
     /** The items of an entity type whose slices are in both {@code slices} and {@code stripe}. */
-    record Selection(String entityType, Slices slices, SliceStripe stripe, boolean includesErasures) {}
+    record Selection(String entityType, Slices slices, SliceStripe stripe, boolean includesErasures) {
+        public static Selection ofSlices(String entityType, Slices slices, boolean includesErasures) {
+            return new Selection(entityType, slices, SliceStripe.ALL, includesErasures);
+        }
+
+        /** Selects every {@code stripes}-th slice, like {@link EventLog#stripe}. */
+        public static Selection ofStripe(String entityType, int stripe, int stripes, boolean includesErasures) {
+            return new Selection(entityType, Slices.ALL, new SliceStripe(stripe, stripes), includesErasures);
+        }
+    }
 
     /**
      * Returns a live stream of the selected items. It fails with an {@link IllegalStateException} that names the remedy

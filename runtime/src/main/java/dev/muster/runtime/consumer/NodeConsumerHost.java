@@ -6,8 +6,8 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.ConsumerLog.Selection;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -152,12 +152,7 @@ final class NodeConsumerHost implements ConsumerHost {
             @Nullable ShareLayout layout,
             EventOffset stored,
             boolean includesErasures) {
-        ConsumerLog.Selection selection = new ConsumerLog.Selection(
-                typeName,
-                layout == ShareLayout.RANGES ? Slices.share(shareId.index(), ShareId.SHARE_COUNT) : Slices.ALL,
-                layout == ShareLayout.STRIPES ? new SliceStripe(shareId.index(), ShareId.SHARE_COUNT) : SliceStripe.ALL,
-                includesErasures);
-        return new StreamFeed(follow(selection, layout == null ? EventOffset.START : layout.toLogOffset(stored))
+        return new StreamFeed(follow(typeName, shareId.index(), layout, stored, includesErasures)
                 .filter(this::isForConsumers)
                 .take(layout == null ? 1 : Long.MAX_VALUE)
                 .batchWeighted(
@@ -170,14 +165,18 @@ final class NodeConsumerHost implements ConsumerHost {
                         node.system()));
     }
 
-    private Source<EntityEvent<Object>, NotUsed> follow(ConsumerLog.Selection selection, EventOffset after) {
-        if (eventLog instanceof ConsumerLog own) {
-            return own.follow(selection, after);
+    private Source<EntityEvent<Object>, NotUsed> follow(
+            String typeName, int share, @Nullable ShareLayout layout, EventOffset stored, boolean includesErasures) {
+        EventOffset after = layout == null ? EventOffset.START : layout.toLogOffset(stored);
+        if (layout == ShareLayout.STRIPES) {
+            return eventLog instanceof ConsumerLog own
+                    ? own.follow(Selection.ofStripe(typeName, share, ShareId.SHARE_COUNT, includesErasures), after)
+                    : eventLog.stripe(typeName, share, ShareId.SHARE_COUNT, after);
         }
-        SliceStripe stripe = selection.stripe();
-        return stripe.equals(SliceStripe.ALL)
-                ? eventLog.events(selection.entityType(), selection.slices(), after)
-                : eventLog.stripe(selection.entityType(), stripe.index(), stripe.count(), after);
+        Slices slices = layout == null ? Slices.ALL : Slices.share(share, ShareId.SHARE_COUNT);
+        return eventLog instanceof ConsumerLog own
+                ? own.follow(Selection.ofSlices(typeName, slices, includesErasures), after)
+                : eventLog.events(typeName, slices, after);
     }
 
     /** Leaves out stored replies, messages and reminders. A damaged entry may have been an event, so it stays. */
