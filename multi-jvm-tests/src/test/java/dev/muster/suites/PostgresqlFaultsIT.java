@@ -11,7 +11,14 @@ import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.NodeSetup;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
@@ -107,6 +114,68 @@ class PostgresqlFaultsIT {
                 standby.promote();
                 bouncer.retarget(standby);
             });
+        }
+    }
+
+    @Nested
+    class MaintenanceBehindPgBouncer extends PostgresqlFixture {
+        private PostgresqlServer standby;
+        private PgBouncer bouncer;
+
+        @Override
+        String startOthers() {
+            PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+            standby = closeLater(primary.startStandby(true));
+            bouncer = closeLater(PgBouncer.start(primary, "default_pool_size=8"));
+            return bouncer.url(DATABASE);
+        }
+
+        @Test
+        void each_transfer_counts_once_during_a_dump_a_reindex_and_the_promotion_of_a_lagging_standby(Cluster cluster) {
+            requireEachTransferOnce(cluster, clients -> {
+                dumpWhile(cluster, clients::awaitProgress);
+                primary.execute("REINDEX SCHEMA muster");
+                clients.awaitProgress();
+
+                standby.execute("SELECT pg_wal_replay_pause()");
+                clients.awaitProgress();
+                bouncer.retarget(standby);
+                primary.kill();
+                for (ClusterNode member : cluster.nodes()) {
+                    cluster.await(
+                            member + " has found the standby",
+                            Cluster.PATIENCE,
+                            () -> member.call(
+                                    node -> node.readiness().faults().toString().contains("standby")));
+                }
+                standby.promote();
+            });
+        }
+
+        /** Keeps pg_dump waiting for a table of the application, with its snapshot and its locks on the store. */
+        private void dumpWhile(Cluster cluster, Runnable work) {
+            primary.execute("CREATE TABLE report ()");
+            try (Connection connection = DriverManager.getConnection(primary.url());
+                    Statement statement = connection.createStatement()) {
+                statement.execute("BEGIN; LOCK report");
+                CompletableFuture<Path> dump =
+                        CompletableFuture.supplyAsync(() -> primary.dump(DATABASE), task -> new Thread(task).start());
+                cluster.await("pg_dump has started", Cluster.PATIENCE, () -> isWaitedFor(statement));
+                work.run();
+                statement.execute("ROLLBACK");
+                assertThat(dump.join()).isNotEmptyFile();
+            } catch (SQLException failed) {
+                throw new IllegalStateException(failed);
+            }
+        }
+
+        private static boolean isWaitedFor(Statement statement) {
+            try (ResultSet waiter = statement.executeQuery(
+                    "SELECT FROM pg_locks WHERE relation = 'report'::regclass AND NOT granted")) {
+                return waiter.next();
+            } catch (SQLException failed) {
+                throw new IllegalStateException(failed);
+            }
         }
     }
 

@@ -24,6 +24,8 @@ final class FaultyProxy implements AutoCloseable {
         LOST_RESPONSE,
         /** The server commits, and then reports an I/O error and disconnects. */
         PANIC,
+        /** The server runs the statement, but receives neither the commit nor the end of the connection. */
+        LOST_COMMIT,
         /** The server receives the request only when {@link #deliverLateRequest} is called. */
         LATE_REQUEST
     }
@@ -58,7 +60,7 @@ final class FaultyProxy implements AutoCloseable {
     <T> CompletableFuture<T> inject(Fault fault, String function, Supplier<CompletableFuture<T>> call) {
         trap.set(new Trap(function, fault));
         CompletableFuture<T> result = call.get();
-        get(fault == Fault.LATE_REQUEST ? isBroken : isAnswered);
+        get(fault == Fault.LATE_REQUEST || fault == Fault.LOST_COMMIT ? isBroken : isAnswered);
         return result;
     }
 
@@ -102,7 +104,10 @@ final class FaultyProxy implements AutoCloseable {
                     client.close();
                     get(mayDeliver);
                 }
-                server.getOutputStream().write(buffer, 0, length);
+                int sent = armed.fault() == Fault.LOST_COMMIT
+                        ? new String(buffer, 0, length, ISO_8859_1).lastIndexOf("COMMIT")
+                        : length;
+                server.getOutputStream().write(buffer, 0, sent);
                 return;
             }
             server.getOutputStream().write(buffer, 0, length);

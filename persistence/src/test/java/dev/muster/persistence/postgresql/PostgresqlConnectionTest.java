@@ -18,11 +18,14 @@ import dev.muster.postgresql.PostgresqlServer;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.pekko.persistence.SnapshotMetadata;
@@ -116,6 +119,56 @@ class PostgresqlConnectionTest {
         server.execute("ALTER DATABASE " + PostgresqlServer.databaseOf(url) + " SET " + setting);
 
         assertThatThrownBy(() -> check(url)).hasMessageContaining(message);
+    }
+
+    @Test
+    void nodes_that_start_at_once_share_a_database_whose_default_is_serializable() {
+        server.execute("ALTER DATABASE " + PostgresqlServer.databaseOf(url)
+                + " SET default_transaction_isolation = serializable");
+
+        nodes_that_start_at_once_create_one_store();
+        sql(url, "ALTER TABLE muster.event ADD CHECK (current_setting('transaction_isolation') = 'read committed')");
+
+        try (StoreClient node = new StoreClient(url)) {
+            assertWorks(node);
+        }
+    }
+
+    @Test
+    void borrowed_connections_are_returned_as_they_were() throws SQLException {
+        Queue<Connection> borrowed = new ConcurrentLinkedQueue<>();
+        Queue<Connection> returned = new ConcurrentLinkedQueue<>();
+        DataSource pool = dataSource(() -> {
+            Connection connection = DriverManager.getConnection(url + "&socketTimeout=77");
+            connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            connection.setAutoCommit(false);
+            borrowed.add(connection);
+            return (Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {Connection.class},
+                    (proxy, method, arguments) -> method.getName().equals("close")
+                            ? returned.add(connection)
+                            : method.invoke(connection, arguments));
+        });
+
+        StartupCheck.run(PostgresqlSettings.from(StoreClient.config(""), pool));
+        try (StoreClient node = new StoreClient(pool)) {
+            assertWorks(node);
+        }
+
+        eventually().until(() -> returned.containsAll(borrowed));
+        for (Connection connection : borrowed) {
+            try (connection;
+                    ResultSet changed = connection
+                            .createStatement()
+                            .executeQuery(
+                                    "SELECT name FROM pg_settings WHERE source = 'session' AND name !~ 'transaction_|application_name|extra_float_digits'")) {
+                assertThat(connection.getAutoCommit()).isFalse();
+                assertThat(connection.getNetworkTimeout()).isEqualTo(77_000);
+                assertThat(connection.getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
+                assertThat(changed.next()).isFalse();
+            }
+        }
     }
 
     @Test

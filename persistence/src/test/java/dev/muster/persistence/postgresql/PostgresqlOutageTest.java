@@ -12,6 +12,7 @@ import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.store.EntityJournal;
@@ -211,6 +212,89 @@ class PostgresqlOutageTest {
         get(restarted.append(restarted.own("A|1"), 2, "new"));
         assertThat(get(restarted.read("A", kept, 1)).get(0).event()).isEqualTo("new");
         assertThat(failureOf(restarted.read("A", lost, 1))).hasMessageContaining("ahead of the store");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    void a_pooler_that_leads_to_a_lagging_standby_causes_no_loss_and_no_stale_read(boolean isUpgraded) {
+        PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+        primary.execute(isUpgraded ? PostgresqlSchema.completeScript("muster") : PostgresqlSchema.script("muster"));
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        PgBouncer bouncer = closeLater(PgBouncer.start(primary));
+        StoreClient node = closeLater(new StoreClient(bouncer.url("postgres"), "timeout = 50s", "create-schema = off"));
+        standby.execute("SELECT pg_wal_replay_pause()");
+        eventually().until(() -> sql(standby.url(), "SELECT (pg_get_wal_replay_pause_state() = 'paused')::int") == 1);
+        get(node.writeState("S|1", node.ownState("S|1"), 1, "a"));
+        for (int i = 0; i < 10; i++) { // Connects both readers.
+            get(node.store.states().readRevision("S|1"));
+        }
+
+        bouncer.retarget(standby);
+        primary.kill();
+        var revision = node.store.states().readRevision("S|1");
+        var recovery = node.store.states().acquireFence("S|1");
+        eventually().until(() -> node.fault().isPresent());
+
+        assertThat(node.fault().map(StoreFault::kind)).contains(StoreFault.Kind.UNAVAILABLE);
+        standby.promote();
+        assertThat(get(revision)).isEqualTo(1);
+        assertThat(get(recovery).fence().revision()).isEqualTo(1);
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    @Tag("slow")
+    void a_pooler_that_leads_to_another_store_causes_no_loss() {
+        PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+        PostgresqlServer other = closeLater(primary.startStandby(false));
+        other.promote();
+        other.execute(PostgresqlSchema.completeScript("muster"));
+        PgBouncer bouncer = closeLater(PgBouncer.start(primary));
+        StoreClient node = closeLater(new StoreClient(bouncer.url("postgres")));
+        node.own("A|1");
+
+        bouncer.retarget(other);
+
+        assertThat(failureOf(node.store.journalOf("A|1").acquireFence(0))).hasMessageContaining("another store");
+        bouncer.retarget(primary);
+        eventually().until(() -> node.fault().isEmpty());
+        assertThat(sql(other.url(), "SELECT count(*) FROM muster.detected_loss"))
+                .isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"off", "local"})
+    @Tag("slow")
+    void commits_wait_for_the_standby_after_a_reload_has_lowered_synchronous_commit(String level) {
+        PostgresqlServer standby = closeLater(primary.startStandby(true));
+        StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
+        StateFence fence = node.ownState("S|1");
+        get(node.writeState("S|1", fence, 1, "a"));
+        primary.execute("ALTER SYSTEM SET synchronous_commit = " + level);
+        primary.execute("SELECT pg_reload_conf()");
+        standby.stop();
+
+        CompletableFuture<?> write = node.writeState("S|1", fence, 2, "b");
+        eventually().until(() -> write.isDone() || sql(primary.url(), "SELECT count(*)" + WAITING_FOR_STANDBY) > 0);
+
+        assertThat(write).isNotDone();
+        standby.restart();
+        get(write);
+    }
+
+    @Test
+    @Tag("slow")
+    void no_write_is_acknowledged_after_a_reload_has_turned_off_fsync() {
+        StoreClient node = closeLater(new StoreClient(primary.url()));
+        StateFence fence = node.ownState("S|1");
+        get(node.writeState("S|1", fence, 1, "a"));
+
+        primary.execute("ALTER SYSTEM SET fsync = off");
+        primary.execute("SELECT pg_reload_conf()");
+        eventually().until(() -> node.fault().isPresent());
+
+        assertThat(failureOf(node.writeState("S|1", fence, 2, "b"))).hasStackTraceContaining("fsync is off");
     }
 
     @Test

@@ -1,0 +1,148 @@
+package dev.muster.persistence.postgresql;
+
+import static dev.muster.persistence.postgresql.StoreClient.eventually;
+import static dev.muster.persistence.postgresql.StoreClient.failureOf;
+import static dev.muster.persistence.postgresql.StoreClient.get;
+import static dev.muster.persistence.postgresql.StoreClient.sql;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.persistence.store.EntityJournal;
+import dev.muster.postgresql.PostgresqlServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Makes the server reject writes on connections that work. */
+@Tag("real-time")
+class PostgresqlHealthTest {
+    private String url;
+    private String user;
+    private StoreClient node;
+    private EntityJournal journal;
+
+    @BeforeEach
+    void start() {
+        url = TestPostgresql.server().createDatabase();
+        String database = PostgresqlServer.databaseOf(url);
+        user = "owner_" + database;
+        sql(url, "CREATE ROLE " + user + " LOGIN PASSWORD 'secret'; ALTER DATABASE " + database + " OWNER TO " + user);
+        node = new StoreClient(url.replaceFirst("\\?.*", "?user=" + user + "&password=secret"));
+        journal = node.own("A|1");
+        get(node.append(journal, 1, "a"));
+    }
+
+    @AfterEach
+    void stop() {
+        if (node != null) {
+            node.close();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_revoked_privilege_is_a_fault_until_it_is_granted_again() {
+        sql(url, "REVOKE INSERT ON muster.event FROM " + user);
+
+        failureOf(node.append(journal, 2, "b"));
+
+        eventually().until(() -> node.fault().isPresent());
+        eventually()
+                .during(Duration.ofSeconds(3))
+                .failFast(() -> node.fault().isEmpty())
+                .until(() -> true);
+        assertThat(node.fault().orElseThrow().sentence()).contains("muster.event", "GRANT");
+        sql(url, "GRANT INSERT ON muster.event TO " + user);
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    @Tag("slow")
+    void a_sequence_that_is_behind_is_a_fault_with_its_remedy() {
+        node.ownAll(IntStream.range(2, 100).mapToObj(i -> "A|" + i).toList());
+        sql(url, "SELECT setval('muster.entity_key_seq', 1)");
+
+        assertThat(failureOf(node.store.journalOf("A|new").acquireFence(0))).hasMessageContaining("schema --apply");
+
+        eventually().until(() -> node.fault().isPresent());
+        assertThat(node.fault().orElseThrow().sentence()).contains("a sequence is behind");
+        sql(url, "SELECT setval('muster.entity_key_seq', 1000)");
+        eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    @Tag("slow")
+    void an_entity_whose_writes_are_all_rejected_is_no_fault() {
+        rejectEvents("NEW.nr = 2");
+
+        for (int i = 0; i < 5; i++) {
+            assertThat(failureOf(node.append(journal, 2, "b"))).hasMessageContaining("rejected");
+        }
+
+        eventually()
+                .during(Duration.ofSeconds(2))
+                .failFast(() -> node.fault().isPresent())
+                .until(() -> true);
+    }
+
+    @Test
+    void an_operation_that_fails_for_several_entities_is_a_fault_until_it_succeeds() {
+        List<EntityJournal> journals = node.ownAll(List.of("A|2", "A|3", "A|4"));
+        rejectEvents("NEW.nr = 2");
+
+        journals.forEach(other -> failureOf(node.append(other, 1, "a", "b")));
+
+        assertThat(node.fault().orElseThrow().sentence()).contains("rejected");
+        get(node.append(journals.get(0), 1, "a"));
+        assertThat(node.fault()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_writer_without_a_connection_leaves_the_requests_to_the_other() {
+        sql(url, "ALTER ROLE " + user + " CONNECTION LIMIT 0");
+
+        for (int nr = 2; nr <= 100; nr++) {
+            get(node.append(journal, nr, "a"));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void writer_rows_are_replaced_and_removed_as_writes_go_on() {
+        for (int nr = 2; nr <= 1500; nr++) {
+            get(node.append(journal, nr, "a"));
+        }
+
+        assertThat(sql(url, "SELECT max(writes) FROM muster.writer")).isLessThanOrEqualTo(200);
+        assertThat(sql(url, "SELECT count(*) FROM muster.writer"))
+                .as("one row for fences and two for each writer")
+                .isLessThanOrEqualTo(5);
+        node.own("A|2");
+        assertThat(node.fault()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_running_node_removes_the_rows_of_nodes_that_stopped_long_ago() {
+        try (StoreClient other = new StoreClient(url, "timeout = 3s")) {
+            sql(
+                    url,
+                    "INSERT INTO muster.writer (id, writes, seen_at) VALUES (1, 1, now() - interval '8 days'), (2, 1, now() - interval '6 days')");
+
+            eventually().until(() -> sql(url, "SELECT sum(id) FROM muster.writer WHERE id IN (1, 2)") == 2);
+            assertThat(other.fault()).isEmpty();
+        }
+    }
+
+    /** The error's class is one that no data causes. */
+    private void rejectEvents(String condition) {
+        sql(url, """
+                CREATE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql
+                AS $$ BEGIN RAISE 'rejected' USING ERRCODE = 'out_of_memory'; END $$;
+                CREATE TRIGGER reject BEFORE INSERT ON muster.event FOR EACH ROW WHEN (%s) EXECUTE FUNCTION reject()""".formatted(condition));
+    }
+}
