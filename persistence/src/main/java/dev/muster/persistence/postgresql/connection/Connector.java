@@ -60,9 +60,20 @@ public final class Connector {
     /** Closes a connection so that a pool does not hand it out again. */
     static void discard(Connection connection) {
         try (connection) {
+            markDiscardedInTomcat(connection);
             connection.abort(Runnable::run);
         } catch (SQLException | RuntimeException ignored) {
             // It is broken already.
+        }
+    }
+
+    /** By default, Tomcat's pool validates nothing, and would lend out the aborted connection forever. */
+    private static void markDiscardedInTomcat(Connection connection) {
+        try {
+            Class<?> pooled = Class.forName("org.apache.tomcat.jdbc.pool.PooledConnection");
+            pooled.getMethod("setDiscarded", boolean.class).invoke(connection.unwrap(pooled), true);
+        } catch (ReflectiveOperationException | SQLException ignored) {
+            // The connection does not come from that pool.
         }
     }
 
@@ -85,7 +96,8 @@ public final class Connector {
             properties.setProperty("password", settings.password());
         }
         properties.setProperty("ApplicationName", "muster");
-        properties.setProperty("targetServerType", "primary");
+        // PgBouncer keeps announcing a standby after its promotion, and the driver would reject it for good.
+        properties.setProperty("targetServerType", "preferPrimary");
         properties.setProperty("hostRecheckSeconds", "2");
         properties.setProperty("connectTimeout", "3");
         properties.setProperty("sslResponseTimeout", "3000");
