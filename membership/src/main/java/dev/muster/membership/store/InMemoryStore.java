@@ -134,6 +134,11 @@ public final class InMemoryStore implements Store {
     }
 
     @Override
+    public boolean erasesSnapshots() {
+        return true;
+    }
+
+    @Override
     public CompletableFuture<AcquiredState> acquireState(String persistenceId) {
         return query(
                 persistenceId,

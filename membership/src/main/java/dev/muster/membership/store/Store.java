@@ -27,6 +27,14 @@ public interface Store {
 
     CompletableFuture<?> deleteSnapshots(String snapshotId, SnapshotRange range);
 
+    /**
+     * Returns whether an {@linkplain Journal#deleteTo erasure} also removes the entity's snapshots, and drops those that
+     * are saved too late. Otherwise the entity has to delete them.
+     */
+    default boolean erasesSnapshots() {
+        return false;
+    }
+
     /** Acquires the fence of a durable state and reads the state. */
     CompletableFuture<AcquiredState> acquireState(String persistenceId);
 

@@ -67,6 +67,12 @@ public final class PostgresqlStore extends DatabaseStore {
         return new PostgresqlErasures(context);
     }
 
+    /** Schema version 1 accepts a snapshot that arrives after the erasure. */
+    @Override
+    public boolean erasesSnapshots() {
+        return context.database().isSchemaUpgraded();
+    }
+
     @Override
     public StoreReader openReader() {
         return new PostgresqlStoreReader(context);

@@ -58,6 +58,11 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
         throw new UnsupportedOperationException();
     }
 
+    @Override
+    public boolean erasesSnapshots() {
+        return true;
+    }
+
     /** Opens a reader for one task; the caller closes it. */
     public abstract StoreReader openReader();
 

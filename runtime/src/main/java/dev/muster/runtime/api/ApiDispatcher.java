@@ -8,6 +8,7 @@ import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.ExposedRequests;
 import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.JsonCost;
@@ -66,6 +67,9 @@ public final class ApiDispatcher implements AutoCloseable {
         this.access = definition.access();
         this.openApiDocument = ApiResponse.json(OpenApiDocument.generate(definition));
         this.admission = new Admission(definition.settings());
+        definition.operations().stream()
+                .filter(Operation::isWatchable)
+                .forEach(query -> ExposedRequests.declareQuery(node.system(), query.json()));
     }
 
     public static ApiDispatcher of(ApiHandler handler) {

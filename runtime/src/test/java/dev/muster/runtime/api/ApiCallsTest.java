@@ -170,6 +170,15 @@ class ApiCallsTest {
     }
 
     @Test
+    void a_query_does_not_activate_an_erased_entity() {
+        post(api, "Till/gone/Erase", "");
+
+        assertThat(bodyOf(post(api, "Till/gone/Get", "")).asLong()).isZero();
+
+        assertThat(Till.ACTIVATIONS).containsOnlyOnce("gone");
+    }
+
+    @Test
     void a_watch_continues_across_an_erasure() {
         post(api, "Till/erased/Add@2", "{'cents':3}");
         List<String> events = watch("Till/erased/Get", "");

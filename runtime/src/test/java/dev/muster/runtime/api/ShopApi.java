@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -48,6 +49,7 @@ final class ShopApi implements AutoCloseable {
     private final List<ApiDispatcher> dispatchers = new ArrayList<>();
 
     static final class Till extends DurableEntity<Till, Long> {
+        static final List<String> ACTIVATIONS = new CopyOnWriteArrayList<>();
         static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 
         @Wire(version = 2)
@@ -107,6 +109,11 @@ final class ShopApi implements AutoCloseable {
                 return reply(count);
             });
             on(Erase.class, erase -> forget().thenDone());
+        }
+
+        @Override
+        protected void onActivate() {
+            ACTIVATIONS.add(id());
         }
 
         @Override

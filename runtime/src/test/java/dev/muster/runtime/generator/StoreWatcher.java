@@ -148,14 +148,14 @@ final class StoreWatcher {
         }
     }
 
-    /** Checks that no snapshot from before an erasure is left, once that erasure has been acknowledged. */
-    void requireNoSnapshotUpTo(Attempt erasure) {
-        Address address = erasure.input.target;
-        long end = (erasure.generation + 1) * GENERATION_SPACING;
+    /** Checks that no snapshot from before an erasure is left. */
+    void requireNoErasedSnapshot(EntityModel entity) {
+        Address address = entity.address;
+        long end = entity.generation * GENERATION_SPACING;
         String typeName = protocolOf(address.type()).name();
         for (String slot : List.of(typeName, typeName + "#2")) {
             StoredData data = model.cluster().store().dataOf(TypeStorage.persistenceIdOf(slot, address.id()));
-            model.require(data.latestSnapshot(end).isEmpty(), "An erasure must delete all snapshots", erasure);
+            model.require(data.latestSnapshot(end).isEmpty(), "An erasure must delete all snapshots", address);
         }
     }
 

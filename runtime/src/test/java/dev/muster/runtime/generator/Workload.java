@@ -47,7 +47,6 @@ final class Workload {
     private final ActionGenerator random;
     private final Releases releases;
     private final List<KeyedRequest> keyedRequests = new ArrayList<>();
-    private final List<Attempt> acknowledgedErasures = new ArrayList<>();
 
     /**
      * The two releases of an application.
@@ -242,8 +241,7 @@ final class Workload {
     private void onReply(Input input, int reply) {
         model.onReply(input, reply);
         if (input.erases()) {
-            acknowledgedErasures.add(model.attempt(reply));
-            store.requireNoSnapshotUpTo(model.attempt(reply));
+            store.requireNoErasedSnapshot(model.entity(input.target));
         }
     }
 
@@ -420,10 +418,9 @@ final class Workload {
 
     /** Checks that a restart brings back exactly what has been committed. */
     private void requireRecovery() {
-        acknowledgedErasures.forEach(store::requireNoSnapshotUpTo);
+        model.entities().forEach(store::requireNoErasedSnapshot);
         List<EntityModel> erased = model.entities().stream()
-                .filter(entity -> acknowledgedErasures.contains(entity.lastAttempt)
-                        && entity.activatedGeneration < entity.generation)
+                .filter(entity -> entity.activatedGeneration < entity.generation)
                 .toList();
         Instant restarted = app.now();
         disturb(app::restart);

@@ -3,11 +3,13 @@ package dev.muster.sharding.bridge;
 import com.typesafe.config.Config;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.foundation.codec.MessageLimit;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import java.util.List;
 import java.util.Set;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Gives the HTTP API the JSON form of the requests in a node's protocol. */
 public final class ExposedRequests {
@@ -38,6 +40,11 @@ public final class ExposedRequests {
                     + "; list the request records one by one");
         }
         return versions;
+    }
+
+    /** Records that a request is exposed as a query, so that it does not revive this node's erased entities. */
+    public static void declareQuery(ClassicActorSystemProvider system, RequestJson query) {
+        DeclaredQueries.of(system).add(query.typeName(), WireNames.nameOf(query.requestClass()));
     }
 
     private static TypeProtocol registeredProtocol(ProtocolTable table, Class<?> entityClass) {

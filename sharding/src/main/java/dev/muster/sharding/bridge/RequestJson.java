@@ -49,6 +49,10 @@ public final class RequestJson {
         this.upcast = upcast;
     }
 
+    Class<?> requestClass() {
+        return requestClass;
+    }
+
     /**
      * Describes a request without creating an entity. This uses reflection, so keep the result.
      *

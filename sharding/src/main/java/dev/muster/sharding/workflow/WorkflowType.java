@@ -43,6 +43,14 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
     }
 
     @Override
+    public boolean isQuery(String requestName) {
+        return switch (requestName) {
+            case "Workflow.GetStatus", "Workflow.AwaitEnd", "Workflow.AwaitResult", "Workflow.Describe" -> true;
+            default -> false;
+        };
+    }
+
+    @Override
     public boolean ownsReminder(String name) {
         return name.startsWith(REMINDER_PREFIX);
     }

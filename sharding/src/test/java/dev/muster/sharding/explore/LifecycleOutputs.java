@@ -97,6 +97,11 @@ final class LifecycleOutputs implements Conditions {
     }
 
     @Override
+    public boolean hasQueuedCommands() {
+        return isStashed;
+    }
+
+    @Override
     public boolean hasBacklog() {
         return false;
     }

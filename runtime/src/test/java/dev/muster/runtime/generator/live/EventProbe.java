@@ -72,7 +72,6 @@ final class EventProbe extends Probe<Update<Ledger.Stamped>> {
         position = next;
     }
 
-    /** An erasure may be reported as a deletion if the first events of the new entity have been deleted as well. */
     private void checkGap(Update.GapReason reason, long end) {
         require(
                 commits.events.subMap(position, false, end, true).keySet().stream()
@@ -83,7 +82,11 @@ final class EventProbe extends Probe<Update<Ledger.Stamped>> {
         require(
                 isErasure
                         ? !commits.erasures.subSet(position, false, end, true).isEmpty()
-                        : reason == Update.GapReason.DELETED && deletesEvents && !commits.erasures.contains(end),
+                        : reason == Update.GapReason.DELETED
+                                && deletesEvents
+                                && commits.erasures
+                                        .subSet(position, false, end, true)
+                                        .isEmpty(),
                 "A gap must have the right reason",
                 reason,
                 end,

@@ -58,12 +58,15 @@ public final class ShardStorageActors {
     public boolean tryHandle(Object message) {
         if (message instanceof RememberedEntitiesActor.Add add) {
             updateRememberedEntities(add, add.entity());
+        } else if (message instanceof RememberedEntitiesActor.Mark mark) {
+            updateRememberedEntities(mark, mark.entity());
         } else if (message instanceof RememberedEntitiesActor.Erase erase) {
             updateRememberedEntities(erase, erase.entity());
         } else if (message instanceof RememberedEntitiesActor.Remove remove) {
             forwardToRememberedEntities(remove);
         } else if (message instanceof RememberedEntitiesActor.Recovered recovered) {
             recovered.entityIds().forEach(host::activate);
+            recovered.markedIds().forEach(host::resumeErasure);
         } else if (message == Signal.REMEMBERED_ENTITIES_ENDED) {
             onRememberedEntitiesTerminated();
         } else if (message == Signal.OPEN_REMEMBERED_ENTITIES) {

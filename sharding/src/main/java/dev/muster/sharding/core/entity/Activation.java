@@ -46,6 +46,8 @@ public final class Activation extends EntityMailbox {
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration DORMANCY_CHECK_INTERVAL = Duration.ofMinutes(1);
+
     private final Host host;
     private final Conditions conditions = new ActivationConditions(this);
     private @Nullable EntityInstance instance;
@@ -137,7 +139,11 @@ public final class Activation extends EntityMailbox {
     private void dispatch(Object message) {
         ThreadProgress.beginInput(this);
         if (message instanceof RequestDelivery || shard().isStopped() || !tryContinue(message)) {
-            perform(lifecycle().receive(Inputs.classOf(message), conditions), message);
+            Phase phase = lifecycle().phase();
+            Input input = phase == Phase.ACTIVE || phase == Phase.WRITING
+                    ? Inputs.classOf(message)
+                    : Inputs.exactClassOf(message, entities());
+            perform(lifecycle().receive(input, conditions), message);
         }
     }
 
@@ -187,7 +193,8 @@ public final class Activation extends EntityMailbox {
     private void drainQueue() {
         for (InputQueue queue = queueIfPresent(); queue != null && continuesDuringHandOff(); queue = queueIfPresent()) {
             updateCharge();
-            RequestDelivery unblocked = isActive() ? queue.pollBacklog() : null;
+            // The backlog of a dormant entity holds only the request that has erased it, which polling releases.
+            RequestDelivery unblocked = isActive() || lifecycle().phase() == Phase.DORMANT ? queue.pollBacklog() : null;
             Object stashed = unblocked == null ? queue.stash().poll() : null;
             if (unblocked != null) {
                 ThreadProgress.beginInput(this);
@@ -233,6 +240,7 @@ public final class Activation extends EntityMailbox {
     private void perform(Output output, @Nullable Object subject) {
         switch (output) {
             case HANDLE -> handleInOrder(Objects.requireNonNull(subject));
+            case SERVE_READ -> serveRead(Objects.requireNonNull(subject));
             case FINISH_INPUT -> finishInput(subject instanceof Input.Poll);
             case STASH -> getOrCreateQueue().stashOrRefuse(Objects.requireNonNull(subject));
             case REFUSE_AS_STOPPED -> rejector().rejectStopped((RequestDelivery) Objects.requireNonNull(subject));
@@ -251,8 +259,12 @@ public final class Activation extends EntityMailbox {
             case CREATE_INSTANCE -> createInstance(subject);
             case RECOVER -> recover(subject);
             case FINISH_RECOVERY ->
-                perform(lifecycle().onRecovered(requireInstance().finishRecovery(), conditions));
+                perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
             case ANSWER_PROBES -> answerProbes();
+            case BECOME_DORMANT -> {
+                requireInstance().endObservation(SUCCESS, null);
+                becomeEvictable();
+            }
             case RUN_ON_ACTIVATE -> runOnActivate();
             case FAIL_START -> failStart(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
@@ -286,6 +298,11 @@ public final class Activation extends EntityMailbox {
                                         ? cause
                                         : new IllegalStateException("its shard has stopped"));
 
+            case ERASE_DATA -> storage.erase();
+            case WITHDRAW_WAKEUP -> {
+                requireInstance().endObservation(SUCCESS, null);
+                shard().rescheduleWakeup(entityId(), WakeupSchedule.NEVER);
+            }
             case ERASE_FROM_REMEMBERED -> {
                 closeStorage();
                 shard().tellOwner(new RememberedEntitiesActor.Erase(this));
@@ -302,9 +319,13 @@ public final class Activation extends EntityMailbox {
             }
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
             case SCHEDULE_RESTART -> tellAfterBackoff(Control.ACTIVATE);
+            case SCHEDULE_RESUMED_ERASURE -> tellAfterBackoff(Control.RESUME_ERASURE);
             case SCHEDULE_END_OF_BACKOFF -> tellAfterBackoff(Control.END_BACKOFF);
             case SCHEDULE_LEASE_CHECK -> tellAfter(LEASE_CHECK_INTERVAL, Control.CHECK_LEASE);
 
+            case SCHEDULE_DORMANCY_CHECK ->
+                platform().scheduleAsHeartbeat(() -> tellAfter(DORMANCY_CHECK_INTERVAL, Control.CHECK_DORMANCY));
+            case CHECK_DORMANCY -> perform(lifecycle().onDormancyChecked(isWatched()));
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (evictionEntry == null || !entities().tryCancelEviction(evictionEntry)) {
@@ -348,6 +369,15 @@ public final class Activation extends EntityMailbox {
         // A watched entity would otherwise never back off.
         boolean isPoll = isOnFailureStreak && Inputs.classOf(message) instanceof Input.Poll;
         perform(lifecycle().onInputHandled(), isPoll ? Input.Poll.POLL : null);
+    }
+
+    private void serveRead(Object message) {
+        if (host.dispatcher().tryRead(requireInstance(), message)) {
+            finishInput(Inputs.classOf(message) instanceof Input.Poll);
+        } else {
+            getOrCreateQueue().stash().putBack((RequestDelivery) message);
+            perform(lifecycle().revive(conditions));
+        }
     }
 
     private void finishInput(boolean isPoll) {
@@ -441,10 +471,14 @@ public final class Activation extends EntityMailbox {
         perform(lifecycle().onProbeAnswered());
     }
 
-    private void runOnActivate() {
+    private void becomeEvictable() {
         if (evictionEntry == null) {
             evictionEntry = entities().onRecovered(this);
         }
+    }
+
+    private void runOnActivate() {
+        becomeEvictable();
         Throwable failure = requireInstance().runOnActivate();
         InputQueue queue = queueIfPresent();
         if (failure != null) {
@@ -550,9 +584,9 @@ public final class Activation extends EntityMailbox {
     public String describeProgress() {
         return switch (lifecycle().phase()) {
             case INACTIVE, REGISTERING, RECOVERING -> "the entity is being activated";
-            case ACTIVE -> "the entity is handling earlier requests, or its handler is blocked";
+            case ACTIVE, DORMANT -> "the entity is handling earlier requests, or its handler is blocked";
             case WRITING -> "the entity is waiting for a write to commit";
-            case ERASING, UNREGISTERING -> "the entity is being erased";
+            case MARKING, ERASING, UNREGISTERING -> "the entity is being erased";
             case BACKING_OFF -> "the entity is in restart backoff after repeated failures";
             case AWAITING_LEASE -> "the entity is waiting for its node to get a lease";
         };
@@ -570,7 +604,9 @@ public final class Activation extends EntityMailbox {
     @Override
     public boolean isEvictable() {
         EntityInstance current = instance;
-        return (isActive() || lifecycle().phase() == Phase.WRITING)
+        return (isActive()
+                        || lifecycle().phase() == Phase.WRITING
+                        || lifecycle().phase() == Phase.DORMANT)
                 && current != null
                 && evictionEntry != null
                 && !current.hasWorkInFlight()

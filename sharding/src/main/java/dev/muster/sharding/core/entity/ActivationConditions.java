@@ -52,6 +52,13 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     }
 
     @Override
+    public boolean hasQueuedCommands() {
+        InputQueue queue = mailbox.queueIfPresent();
+        return queue != null
+                && queue.hasWork(message -> Lifecycle.revives(Inputs.exactClassOf(message, mailbox.entities())));
+    }
+
+    @Override
     public boolean hasBacklog() {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null && queue.hasBacklog();

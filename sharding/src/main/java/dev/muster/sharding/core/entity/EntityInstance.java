@@ -92,6 +92,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     private boolean mayRestartPipesByTell;
 
     private boolean hasStartedParkedPipe;
+    private boolean isErasing;
 
     EntityInstance(EntityMailbox mailbox, EntityStorage storage) {
         this.entities = mailbox.entities();
@@ -243,6 +244,21 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         performIfLeaseValid(observation.runInScope(() -> receive(request)));
     }
 
+    /** Like {@link #handleRequest}, but returns false, and discards the outputs, if they would have an effect. */
+    boolean tryHandleQuery(RequestDelivery delivery, Object request) {
+        List<BehaviorOutput> outputs =
+                observeHandler(request.getClass(), delivery.trace(), () -> behavior.receive(request));
+        currentInput = delivery;
+        if (behavior.dropIfEffectful(outputs)) {
+            discardEffects();
+            endObservation(Result.REFUSED, null);
+            finishCurrentInput();
+            return false;
+        }
+        performIfLeaseValid(outputs);
+        return true;
+    }
+
     private List<BehaviorOutput> receive(Object request) {
         return relay != null && relay.tracker().hasCurrentInput()
                 ? behavior.receiveIdempotent(request)
@@ -336,6 +352,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     /** Restores what the previous instance has left in memory, and returns whether the stored data has due work. */
     boolean finishRecovery() {
         mailbox.shard().unreadableEntities().onRecovered(mailbox.entityId());
+        mailbox.shard().unstoredReplies().onRecovered(mailbox.entityId(), storage.isErased());
         if (relay == null) {
             mailbox.shard().deliveryProgress().remove(mailbox.entityId());
             return false;
@@ -401,6 +418,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     /** Fails the current request because its write failed. */
     void onWriteFailed(String description, Throwable cause) {
         entities.counters().failedWrites.increment();
+        if (isErasing) {
+            mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
+        }
         endObservation(Result.FAILED, cause);
         backOffFailedInput(cause);
         if (currentInput instanceof RepairCommand command) {
@@ -551,8 +571,14 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     @Override
     public void onErase(BehaviorOutput.Erase output) {
-        storage.erase();
-        mailbox.lifecycle().onErasureStarted();
+        boolean isRemembered = mailbox.shard().isRemembered();
+        if (isRemembered) {
+            mailbox.shard().tellOwner(new RememberedEntitiesActor.Mark(mailbox));
+        } else {
+            storage.erase();
+        }
+        isErasing = true;
+        mailbox.lifecycle().onErasureStarted(isRemembered);
         mailbox.getOrCreatePipes().onErasureStarted();
     }
 

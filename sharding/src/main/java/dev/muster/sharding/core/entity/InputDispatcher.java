@@ -1,8 +1,10 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
 import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -52,6 +54,31 @@ final class InputDispatcher {
         } else {
             onRelayInput(instance, input);
         }
+    }
+
+    /**
+     * Serves an input for a dormant entity. Returns false, and has done nothing, if it is a request that would have an
+     * effect.
+     */
+    boolean tryRead(EntityInstance instance, Object input) {
+        if (!(input instanceof RequestDelivery delivery)
+                || Inputs.classOf(input) != Input.Request.CALL
+                || !instance.hasLease()) {
+            dispatch(instance, input);
+            return true;
+        }
+        if (delivery.key() == null) {
+            Object request = admission.admit(delivery, instance);
+            return request == null || instance.tryHandleQuery(delivery, request);
+        }
+        DeliveryTracker tracker = instance.getOrCreateTracker();
+        boolean isAnswered = tracker.tryAnswerWithoutHandler(
+                delivery,
+                delivery.request(),
+                instance.behavior().handlers(),
+                instance.mailbox().platform().currentTimeMillis());
+        tracker.clearCurrentInput();
+        return isAnswered;
     }
 
     /** Sends the pending messages and fires a due reminder. Requires a node lease. */

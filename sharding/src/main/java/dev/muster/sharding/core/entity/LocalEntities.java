@@ -4,10 +4,14 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
 import dev.muster.sharding.foundation.observation.Observers;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.Platform;
@@ -16,6 +20,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -41,6 +46,7 @@ public final class LocalEntities {
     private final EntityExecutor.BlockingCallStarter blockingCalls;
     private final Platform platform;
     private final EntityTypeContext typeContext;
+    private final Set<String> declaredQueries;
     private final TypeStorage storage;
     private final MemoryBudget budget;
     private final LateAsks lateAsks;
@@ -80,6 +86,7 @@ public final class LocalEntities {
         this.executor = threads.executor();
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
         this.typeContext = typeContext;
+        this.declaredQueries = DeclaredQueries.of(system).namesOf(typeContext.typeName());
         this.storage = typeContext.createStorage();
         this.budget = budget;
         this.lateAsks = new LateAsks(executor, platform::nanoTime);
@@ -94,6 +101,18 @@ public final class LocalEntities {
 
     EntityTypeContext typeContext() {
         return typeContext;
+    }
+
+    /** Returns whether a request, which may still be encoded, is declared to be a read. */
+    boolean isQuery(Object request) {
+        ProcessType process = typeContext.protocol().process();
+        if (process == null && declaredQueries.isEmpty()) {
+            return false;
+        }
+        String name = request instanceof EncodedValue encoded
+                ? EntitySchema.stripVersion(encoded.name())
+                : WireNames.nameOf(request.getClass());
+        return declaredQueries.contains(name) || (process != null && process.isQuery(name));
     }
 
     Platform platform() {

@@ -44,6 +44,10 @@ public final class RememberedEntitiesActor extends AbstractActor {
     private final String persistenceId;
     private final JournalSession journal;
     private final Set<String> entityIds = new TreeSet<>();
+
+    /** The listed entities whose data may have been erased. */
+    private final Set<String> markedIds = new TreeSet<>();
+
     /**
      * The entities being erased, keyed by the sequence number of their removal event. Each waits until all events and
      * snapshots that contain its ID have been deleted.
@@ -68,14 +72,18 @@ public final class RememberedEntitiesActor extends AbstractActor {
     /** Removes an entity that was passivated, so that it is not reactivated automatically. */
     public record Remove(String entityId) implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
+    /** Records that an entity is about to erase its data. It receives {@link Updated}. */
+    public record Mark(EntityStorage.Client entity) implements NoSerializationVerificationNeeded {}
+
     /** Removes an erased entity and deletes the history that contains its ID. It receives {@link Updated}. */
     public record Erase(EntityStorage.Client entity) implements NoSerializationVerificationNeeded {}
 
-    /** The mailbox message for the result of {@link Add} or {@link Erase}; the failure is null on success. */
+    /** The mailbox message for the result of {@link Add}, {@link Mark} or {@link Erase}; the failure is null on success. */
     record Updated(@Nullable Throwable failure) {}
 
-    /** Sent to the owner actor after recovery, with the entities to reactivate. */
-    public record Recovered(List<String> entityIds) implements NoSerializationVerificationNeeded {}
+    /** Sent to the owner actor after recovery, with the entities to reactivate and those that may be erased. */
+    public record Recovered(List<String> entityIds, List<String> markedIds)
+            implements NoSerializationVerificationNeeded {}
 
     private RememberedEntitiesActor(String typeName, int shard) {
         this.typeName = typeName;
@@ -132,7 +140,15 @@ public final class RememberedEntitiesActor extends AbstractActor {
                 highestSequenceNr -> {
                     events.forEach(event -> recover((RememberedEntities) event));
                     lastSequenceNr = Math.max(lastSequenceNr, highestSequenceNr);
-                    getContext().getParent().tell(new Recovered(List.copyOf(entityIds)), getSelf());
+                    getContext()
+                            .getParent()
+                            .tell(
+                                    new Recovered(
+                                            entityIds.stream()
+                                                    .filter(id -> !markedIds.contains(id))
+                                                    .toList(),
+                                            List.copyOf(markedIds)),
+                                    getSelf());
                     List<Object> commands = Objects.requireNonNull(stashedCommands);
                     stashedCommands = null;
                     commands.forEach(this::onCommand);
@@ -143,6 +159,8 @@ public final class RememberedEntitiesActor extends AbstractActor {
     private void onCommand(Object command) {
         if (command instanceof Add add) {
             onAdd(add);
+        } else if (command instanceof Mark mark) {
+            onMark(mark);
         } else if (command instanceof Remove remove) {
             persistRemoval(remove.entityId(), this::snapshotIfDue);
         } else if (command instanceof Erase erase) {
@@ -199,7 +217,8 @@ public final class RememberedEntitiesActor extends AbstractActor {
 
     private void onAdd(Add add) {
         String entityId = add.entity().entityId();
-        if (entityIds.add(entityId)) {
+        boolean wasMarked = markedIds.remove(entityId);
+        if (entityIds.add(entityId) || wasMarked) {
             unwritten.add(new Change(new RememberedEntities(typeName, List.of(entityId), List.of()), () -> {
                 snapshotIfDue();
                 add.entity().tell(new Updated(null));
@@ -209,7 +228,18 @@ public final class RememberedEntitiesActor extends AbstractActor {
         }
     }
 
+    private void onMark(Mark mark) {
+        Set<String> id = Set.of(mark.entity().entityId());
+        entityIds.addAll(id);
+        markedIds.addAll(id);
+        unwritten.add(new Change(RememberedEntities.adding(typeName, id, id), () -> {
+            snapshotIfDue();
+            mark.entity().tell(new Updated(null));
+        }));
+    }
+
     private void persistRemoval(String entityId, Runnable afterPersist) {
+        markedIds.remove(entityId);
         entityIds.remove(entityId);
         unwritten.add(new Change(new RememberedEntities(typeName, List.of(), List.of(entityId)), afterPersist));
     }
@@ -240,7 +270,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
         whenComplete(
                 journal.saveSnapshot(
                         new SnapshotMetadata(persistenceId, sequenceNr, 0),
-                        new RememberedEntities(typeName, List.copyOf(entityIds), List.of())),
+                        RememberedEntities.adding(typeName, entityIds, markedIds)),
                 saved -> whenComplete(
                         journal.deleteTo(sequenceNr),
                         deleted -> whenComplete(
@@ -253,7 +283,10 @@ public final class RememberedEntitiesActor extends AbstractActor {
 
     private void recover(RememberedEntities stored) {
         entityIds.addAll(stored.added());
+        stored.added().forEach(markedIds::remove);
+        markedIds.addAll(stored.marked());
         stored.removed().forEach(entityIds::remove);
+        stored.removed().forEach(markedIds::remove);
         eventsSinceSnapshot++;
     }
 }

@@ -198,6 +198,17 @@ public final class ShardHost {
         }
     }
 
+    /** Takes a remembered entity off the list if its erasure has committed, and otherwise activates it. */
+    public void resumeErasure(String entityId) {
+        while (!shard.isStopping()) {
+            Activation activation = getOrCreateActivation(entityId);
+            if (activation.tell(Control.RESUME_ERASURE)) {
+                return;
+            }
+            activations.remove(entityId, activation);
+        }
+    }
+
     /**
      * Activates an entity if needed, then fires its due reminders and resends its outbox. Called by the shard's wake-up
      * schedule.

@@ -3,7 +3,7 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Stash {
     static final int MAX_REQUESTS = 1000;
 
-    private final Queue<Object> messages = new ArrayDeque<>();
+    private final Deque<Object> messages = new ArrayDeque<>();
     private int requestCount;
     private int pollCount;
     private long bytes;
@@ -32,6 +32,12 @@ final class Stash {
             count(delivery, 1);
         }
         return messages.add(message);
+    }
+
+    /** Makes a request whose turn had come the oldest message again. */
+    void putBack(RequestDelivery delivery) {
+        count(delivery, 1);
+        messages.addFirst(delivery);
     }
 
     /** Removes and returns the oldest message, or returns null if the stash is empty. */

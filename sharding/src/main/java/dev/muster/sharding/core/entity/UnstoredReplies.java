@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ final class UnstoredReplies {
 
     private final LocalEntities entities;
     private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();
+
+    /** The entities whose erasure has failed, and may have committed. */
+    private final Set<String> possiblyErased = ConcurrentHashMap.newKeySet();
 
     record Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {}
 
@@ -41,6 +45,19 @@ final class UnstoredReplies {
     Entry take(RequestDelivery delivery) {
         KeyedRequestId id = entries.isEmpty() ? null : KeyedRequestId.of(delivery);
         return id == null ? null : entries.remove(id);
+    }
+
+    void onErasureFailed(String entityId) {
+        if (possiblyErased.add(entityId)) {
+            entities.scheduleOnce(RETENTION, () -> possiblyErased.remove(entityId));
+        }
+    }
+
+    /** Drops the replies of an entity whose erasure turns out to have committed, so that a new one cannot store them. */
+    void onRecovered(String entityId, boolean isErased) {
+        if (possiblyErased.remove(entityId) && isErased) {
+            onErased(entityId);
+        }
     }
 
     void onErased(String entityId) {

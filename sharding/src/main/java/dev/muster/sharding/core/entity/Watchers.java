@@ -320,6 +320,10 @@ final class Watchers {
             return false;
         }
         PollResult result = current.read(poll.key());
+        long erasedAtNr = storage.erasedAtNr();
+        if (result == null && poll.key().position() < erasedAtNr) { // Retention may have extended the gap since.
+            result = new PollResult(0, erasedAtNr, erasedAtNr, current.head(), GapReason.ERASED, List.of());
+        }
         if (result == null) {
             answerFromJournal(poll, current.head());
         } else {

@@ -152,8 +152,14 @@ public final class JournalSession {
     /** Saves a snapshot, with the current time as its timestamp. */
     public CompletableFuture<?> saveSnapshot(SnapshotMetadata metadata, Object snapshot) {
         long nowMillis = system.platform().currentTimeMillis();
-        return system.limitSnapshotCall(
-                system.store().saveSnapshot(PluginValues.toSnapshot(metadata, nowMillis, snapshot)));
+        CompletableFuture<?> save = system.store().saveSnapshot(PluginValues.toSnapshot(metadata, nowMillis, snapshot));
+        system.trackSave(persistenceId, save);
+        return system.limitSnapshotCall(save);
+    }
+
+    /** Waits for this node's saves of snapshots, including those of earlier sessions and those that have timed out. */
+    public CompletableFuture<?> whenSavesEnded() {
+        return system.whenSavesEnded(persistenceId);
     }
 
     public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {

@@ -6,8 +6,10 @@ import dev.muster.membership.store.Store;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +31,9 @@ public final class SystemStore implements Extension {
     private final RecoveryLimiter entityLimiter;
     private final RecoveryLimiter bookkeepingLimiter;
     private final ReplayMemory replayMemory = new ReplayMemory();
+
+    /** The end of all saves of snapshots that are in flight, by the persistence id of their journal. */
+    private final Map<String, CompletableFuture<?>> savesInFlight = new ConcurrentHashMap<>();
 
     /**
      * Creates the access to a store.
@@ -99,6 +104,18 @@ public final class SystemStore implements Extension {
 
     RecoveryLimiter limiter(boolean isBookkeeping) {
         return isBookkeeping ? bookkeepingLimiter : entityLimiter;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The saving session handles the outcome.
+    void trackSave(String persistenceId, CompletableFuture<?> save) {
+        CompletableFuture<?> all =
+                savesInFlight.merge(persistenceId, save.handle((saved, failure) -> true), CompletableFuture::allOf);
+        all.thenRun(() -> savesInFlight.remove(persistenceId, all));
+    }
+
+    CompletableFuture<?> whenSavesEnded(String persistenceId) {
+        CompletableFuture<?> saves = savesInFlight.get(persistenceId);
+        return saves == null ? CompletableFuture.completedFuture(true) : limitSnapshotCall(saves);
     }
 
     ReplayMemory replayMemory() {

@@ -27,6 +27,9 @@ public interface Conditions {
     /** Returns whether an input that is waiting there {@linkplain Lifecycle#requiresActivation needs a handler}. */
     boolean hasQueuedWork();
 
+    /** Returns whether such an input {@linkplain Lifecycle#revives activates even an erased entity}. */
+    boolean hasQueuedCommands();
+
     /** Returns whether a request is blocked until stored messages have been delivered. */
     boolean hasBacklog();
 }

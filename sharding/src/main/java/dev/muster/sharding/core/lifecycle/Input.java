@@ -6,6 +6,11 @@ public sealed interface Input {
     enum Request implements Input {
         /** An ask, a tell or another entity's outbox message. */
         CALL,
+        /**
+         * A call that an erased entity may be able to answer without being activated: a declared query, or an outbox
+         * message, which may be a late copy.
+         */
+        READ,
         /** A receiver's question whether an outbox message may still be resent. It only probes an inactive entity. */
         SETTLEMENT_QUERY,
         /** An operator's command to retry or discard stored work. */
@@ -23,7 +28,7 @@ public sealed interface Input {
 
     /** A message that serves subscribers. */
     enum Poll implements Input {
-        /** A node's poll for live updates. It starts an inactive entity. */
+        /** A node's poll for live updates. It starts an inactive entity, unless that is erased. */
         POLL,
         /** The instance's timer for refreshing and expiring its polls. */
         REFRESH
@@ -33,6 +38,10 @@ public sealed interface Input {
     enum Control implements Input {
         /** Activates the entity without a request. */
         ACTIVATE,
+        /** Like {@link #ACTIVATE}, but if the entity turns out to be erased, takes it off the list instead. */
+        RESUME_ERASURE,
+        /** Deactivates a dormant entity of a remembered type, which nothing evicts, unless it is watched. */
+        CHECK_DORMANCY,
         /** Passivates the entity after it has handled the messages ahead of this command. */
         PASSIVATE,
         /** Like {@link #PASSIVATE}, but canceled if the entity has become busy since it was selected. */

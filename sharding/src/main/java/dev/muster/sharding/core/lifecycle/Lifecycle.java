@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *  +-- lease is back -- AWAITING_LEASE &lt;-- a remembered entity fails to start without a node lease
  * </pre>
  *
- * <p>Only remembered entities pass through REGISTERING and UNREGISTERING. Inputs are handled only in ACTIVE. They are
+ * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs are handled only in ACTIVE. They are
  * stashed while the entity waits for a store, and refused in BACKING_OFF. A write that the store rejects restarts the
  * entity, like a failed handler. Without a node lease, an entity neither takes the journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
@@ -38,6 +38,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A wake-up and a settlement query only <em>probe</em> an inactive entity: they read its delivery state, and it goes
  * from RECOVERING back to INACTIVE unless it has work to do. So neither runs {@code onActivate} nor makes an erased
  * entity remembered.
+ *
+ * <p>A poll and a read probe the entity too. If it is erased, it becomes DORMANT and answers them from its initial state.
+ * Any other call revives it: it continues with REGISTERING or ACTIVE, and keeps its instance.
+ *
+ * <p>The data and the list of remembered entities cannot change in one write. The list therefore marks the entity before
+ * its data is erased. After a failure or a crash, a marked entity is probed. If it is erased, it leaves the list, and
+ * otherwise it registers again, which removes the mark.
  *
  * <p>Not thread safe. Another thread may read the phase, and may get a stale one.
  */
@@ -58,6 +65,17 @@ public final class Lifecycle {
     /** Whether the entity is being recovered only to see if it has work. */
     private boolean isProbing;
 
+    /** Whether a {@link Control#ACTIVATE} has arrived during the probe. */
+    private boolean isActivationRequested;
+
+    /** Whether the entity may be erased although it is still on the list of remembered entities. */
+    private boolean isErasureUnconfirmed;
+
+    /** Whether the entity is registering after its recovery, and not before it. */
+    private boolean isRegisteringInstance;
+
+    private boolean isDormancyCheckScheduled;
+
     /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
     private boolean isPassivated;
 
@@ -66,7 +84,12 @@ public final class Lifecycle {
 
     /** Returns whether an input has to reach a handler, so that probing the entity is not enough. */
     public static boolean requiresActivation(Input input) {
-        return input == Request.CALL || input == Request.REPAIR || input == Poll.POLL || input == Control.ACTIVATE;
+        return revives(input) || input == Request.READ || input == Poll.POLL;
+    }
+
+    /** Returns whether an input activates even an erased entity. */
+    public static boolean revives(Input input) {
+        return input == Request.CALL || input == Request.REPAIR || input == Control.ACTIVATE;
     }
 
     public Phase phase() {
@@ -75,7 +98,10 @@ public final class Lifecycle {
 
     /** Returns whether an input is waiting for its write or erasure. */
     public boolean isWriting() {
-        return phase == Phase.WRITING || phase == Phase.ERASING || phase == Phase.UNREGISTERING;
+        return phase == Phase.WRITING
+                || phase == Phase.MARKING
+                || phase == Phase.ERASING
+                || phase == Phase.UNREGISTERING;
     }
 
     /** Returns whether a start, a write or an erasure is in progress. */
@@ -85,7 +111,7 @@ public final class Lifecycle {
 
     /** Returns whether stashed messages can be passed to {@link #receive} without being stashed again. */
     public boolean canUnstash() {
-        return phase == Phase.ACTIVE || phase == Phase.BACKING_OFF;
+        return phase == Phase.ACTIVE || phase == Phase.DORMANT || phase == Phase.BACKING_OFF;
     }
 
     /** Decides what happens to the next message of the mailbox or the stash. */
@@ -96,30 +122,60 @@ public final class Lifecycle {
         if (input == Control.CHECK_LEASE) {
             return checkLease(conditions);
         }
+        if (input == Control.CHECK_DORMANCY) {
+            isDormancyCheckScheduled = false;
+            return phase == Phase.DORMANT ? List.of(Output.CHECK_DORMANCY) : NONE;
+        }
         return switch (phase) {
             case INACTIVE -> receiveWhileInactive(input, conditions);
             case ACTIVE -> receiveWhileActive(input, conditions);
+            case DORMANT -> receiveWhileDormant(input, conditions);
             case BACKING_OFF -> receiveWhileBackingOff(input, conditions);
             case AWAITING_LEASE -> receiveWhileAwaitingLease(input, conditions);
-            case REGISTERING, RECOVERING, WRITING, ERASING, UNREGISTERING -> receiveWhileWaiting(input);
+            case REGISTERING, RECOVERING, WRITING, MARKING, ERASING, UNREGISTERING -> receiveWhileWaiting(input);
         };
     }
 
     /** Returns whether the input has come through the shard's gate, and so cannot arrive after the hand-off began. */
     private static boolean isRouted(Input input) {
-        return input == Request.CALL || input == Request.SETTLEMENT_QUERY || input == Poll.POLL;
+        return input == Request.CALL
+                || input == Request.READ
+                || input == Request.SETTLEMENT_QUERY
+                || input == Poll.POLL;
     }
 
     private List<Output> receiveWhileInactive(Input input, Conditions conditions) {
-        isProbing = input == OwnWork.WAKEUP || input == Request.SETTLEMENT_QUERY;
+        isProbing = !revives(input);
         if (input == OwnWork.PIPE_RESULT) {
             return List.of(Output.COUNT_AS_UNDELIVERED);
         }
-        boolean needsInstance = isProbing || requiresActivation(input);
+        boolean needsInstance =
+                isRouted(input) || revives(input) || input == OwnWork.WAKEUP || input == Control.RESUME_ERASURE;
         if (!needsInstance || (!isRouted(input) && conditions.isShardStopping())) {
             return NONE;
         }
-        return input == Control.ACTIVATE ? start(conditions) : concat(STASH, start(conditions));
+        isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
+        return input instanceof Control ? start(conditions) : concat(STASH, start(conditions));
+    }
+
+    private List<Output> receiveWhileDormant(Input input, Conditions conditions) {
+        if (input == Control.PASSIVATE || input == Control.EVICT) {
+            requestPassivation((Control) input);
+            return onQueueDrained();
+        }
+        if (input == Control.RESUME_ERASURE) {
+            return unregister();
+        }
+        if (revives(input)) {
+            return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
+        }
+        if (input instanceof OwnWork && input != OwnWork.WAKEUP) { // It belongs to an earlier instance.
+            return input == OwnWork.PIPE_RESULT ? List.of(Output.COUNT_AS_UNDELIVERED) : NONE;
+        }
+        if (input == OwnWork.WAKEUP) {
+            return receiveWhileActive(input, conditions);
+        }
+        return input instanceof Control ? NONE : List.of(Output.SERVE_READ);
     }
 
     private List<Output> receiveWhileActive(Input input, Conditions conditions) {
@@ -135,7 +191,11 @@ public final class Lifecycle {
 
     private List<Output> receiveWhileWaiting(Input input) {
         if (input != Control.PASSIVATE && input != Control.EVICT) {
-            return input instanceof Control && input != Control.ACTIVATE ? NONE : STASH;
+            if (isProbing && phase == Phase.RECOVERING) {
+                isActivationRequested |= input == Control.ACTIVATE;
+                isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
+            }
+            return input instanceof Control ? NONE : STASH;
         }
         requestPassivation((Control) input);
         return pendingPassivation == Control.PASSIVATE ? List.of(Output.ABORT_LONG_RECOVERY) : NONE;
@@ -170,7 +230,7 @@ public final class Lifecycle {
     public List<Output> onStoreResult(StoreResult result, Conditions conditions) {
         boolean hasSucceeded = result == StoreResult.SUCCEEDED;
         return switch (phase) {
-            case INACTIVE, REGISTERING, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
+            case INACTIVE, REGISTERING, DORMANT, MARKING, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
             case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
             case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
             case WRITING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded);
@@ -183,8 +243,9 @@ public final class Lifecycle {
      */
     public List<Output> onRememberedListUpdated(boolean hasSucceeded, Conditions conditions) {
         return switch (phase) {
-            case REGISTERING -> hasSucceeded ? createInstance() : List.of(Output.FAIL_START);
-            case UNREGISTERING -> hasSucceeded ? List.of(Output.COMPLETE_ERASURE) : stopAfterStoreFailure(conditions);
+            case REGISTERING -> hasSucceeded ? continueStart(conditions) : List.of(Output.FAIL_START);
+            case MARKING -> hasSucceeded ? eraseData() : stopAfterStoreFailure(conditions);
+            case UNREGISTERING -> hasSucceeded ? finishErasure(conditions) : stopAfterStoreFailure(conditions);
             default -> NONE;
         };
     }
@@ -193,19 +254,38 @@ public final class Lifecycle {
 
     private List<Output> start(Conditions conditions) {
         if (!conditions.canRestart()) {
-            phase = Phase.BACKING_OFF;
-            return List.of(shouldBeRemembered(conditions) ? Output.SCHEDULE_RESTART : Output.SCHEDULE_END_OF_BACKOFF);
+            return backOff(shouldBeRemembered(conditions));
         }
-        return concat(List.of(Output.OCCUPY_CAPACITY), shouldBeRemembered(conditions) ? register() : createInstance());
+        return concat(
+                List.of(Output.OCCUPY_CAPACITY),
+                !isProbing && conditions.isRemembered() ? register(false) : createInstance());
+    }
+
+    private List<Output> backOff(boolean startsByItself) {
+        phase = Phase.BACKING_OFF;
+        if (isErasureUnconfirmed) {
+            return List.of(Output.SCHEDULE_RESUMED_ERASURE);
+        }
+        return List.of(startsByItself ? Output.SCHEDULE_RESTART : Output.SCHEDULE_END_OF_BACKOFF);
     }
 
     private boolean shouldBeRemembered(Conditions conditions) {
-        return !isProbing && conditions.isRemembered();
+        return (!isProbing || isErasureUnconfirmed) && conditions.isRemembered();
     }
 
-    private List<Output> register() {
+    private boolean hasCommands(Conditions conditions) {
+        return isActivationRequested || conditions.hasQueuedCommands();
+    }
+
+    private List<Output> register(boolean hasInstance) {
         phase = Phase.REGISTERING;
+        isRegisteringInstance = hasInstance;
+        isErasureUnconfirmed = false;
         return List.of(Output.ADD_TO_REMEMBERED);
+    }
+
+    private List<Output> continueStart(Conditions conditions) {
+        return isRegisteringInstance ? activate(conditions) : createInstance();
     }
 
     private List<Output> createInstance() {
@@ -214,41 +294,75 @@ public final class Lifecycle {
     }
 
     public List<Output> onInstanceCreated(boolean hasStorage, Conditions conditions) {
-        return hasStorage && conditions.hasLease() ? List.of(Output.RECOVER) : activate(conditions);
+        if (!conditions.hasLease()) {
+            return List.of(Output.FAIL_START_WITHOUT_LEASE);
+        }
+        return hasStorage ? List.of(Output.RECOVER) : finishStart(conditions);
     }
 
     /**
      * Continues after a recovery.
      *
      * @param hasDueWork whether the stored data contains work that can be done now
+     * @param isErased whether the entity was erased and has stored nothing since
      */
-    public List<Output> onRecovered(boolean hasDueWork, Conditions conditions) {
-        if (isProbing && !hasDueWork && !conditions.hasQueuedWork()) {
+    public List<Output> onRecovered(boolean hasDueWork, boolean isErased, Conditions conditions) {
+        if (!isProbing || hasDueWork || hasCommands(conditions)) {
+            return finishStart(conditions);
+        }
+        if (isErasureUnconfirmed) {
+            return isErased ? unregister() : finishStart(conditions);
+        }
+        if (!conditions.hasQueuedWork()) {
             return List.of(Output.ANSWER_PROBES);
         }
-        if (isProbing && conditions.isRemembered()) {
-            isProbing = false;
-            return concat(closeInstance(), register());
-        }
-        return activate(conditions);
+        return isErased ? becomeDormant(conditions) : finishStart(conditions);
     }
 
     public List<Output> onProbeAnswered() {
         return deactivate();
     }
 
+    private List<Output> finishStart(Conditions conditions) {
+        return isProbing ? revive(conditions) : activate(conditions);
+    }
+
+    /** Activates the instance that has so far only probed the entity or served reads. */
+    public List<Output> revive(Conditions conditions) {
+        isProbing = false;
+        return conditions.isRemembered() ? register(true) : activate(conditions);
+    }
+
     private List<Output> activate(Conditions conditions) {
         if (!conditions.hasLease()) {
+            phase = Phase.RECOVERING;
             return List.of(Output.FAIL_START_WITHOUT_LEASE);
         }
         phase = Phase.ACTIVE;
-        isProbing = false;
+        isActivationRequested = false;
         return List.of(Output.RUN_ON_ACTIVATE);
+    }
+
+    private List<Output> becomeDormant(Conditions conditions) {
+        phase = Phase.DORMANT;
+        return concat(List.of(Output.BECOME_DORMANT), conditions.isRemembered() ? checkDormancyLater() : NONE);
+    }
+
+    private List<Output> checkDormancyLater() {
+        if (isDormancyCheckScheduled) {
+            return NONE;
+        }
+        isDormancyCheckScheduled = true;
+        return List.of(Output.SCHEDULE_DORMANCY_CHECK);
+    }
+
+    public List<Output> onDormancyChecked(boolean isWatched) {
+        return isWatched ? checkDormancyLater() : deactivate();
     }
 
     /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
     public List<Output> onStartFailed(boolean isForLackOfLease, Conditions conditions) {
-        isProbing &= !conditions.hasQueuedWork();
+        isProbing &= !hasCommands(conditions);
         // A missing lease is not the entity's failure, so it causes no backoff. It may also be why the list of
         // remembered entities has failed. With a lease, only the backoff paces the retries of a remembered entity.
         boolean isFailure = shouldBeRemembered(conditions) ? conditions.hasLease() : !isForLackOfLease;
@@ -293,9 +407,19 @@ public final class Lifecycle {
         phase = Phase.WRITING;
     }
 
-    /** Is called while an output is being performed, when the instance has started to erase the entity. */
-    public void onErasureStarted() {
+    /**
+     * Is called while an output is being performed, when the instance has started to erase the entity.
+     *
+     * @param isMarking whether it has asked the list of remembered entities to mark the entity, and not erased any data yet
+     */
+    public void onErasureStarted(boolean isMarking) {
+        phase = isMarking ? Phase.MARKING : Phase.ERASING;
+        isErasureUnconfirmed = isMarking;
+    }
+
+    private List<Output> eraseData() {
         phase = Phase.ERASING;
+        return List.of(Output.ERASE_DATA);
     }
 
     /** Ends a write that was still waiting for its wake-up to be stored when the node lost its lease. */
@@ -317,11 +441,21 @@ public final class Lifecycle {
 
     /** A remembered entity leaves the shard's list before the erasure is acknowledged, so that it is not restarted. */
     private List<Output> continueErasure(Conditions conditions) {
-        if (conditions.isRemembered()) {
-            phase = Phase.UNREGISTERING;
-            return List.of(Output.ERASE_FROM_REMEMBERED);
-        }
-        return List.of(Output.COMPLETE_ERASURE);
+        return conditions.isRemembered() ? unregister() : List.of(Output.COMPLETE_ERASURE);
+    }
+
+    private List<Output> unregister() {
+        phase = Phase.UNREGISTERING;
+        isErasureUnconfirmed = true;
+        return List.of(Output.ERASE_FROM_REMEMBERED);
+    }
+
+    /** A resumed erasure has no caller. */
+    private List<Output> finishErasure(Conditions conditions) {
+        isErasureUnconfirmed = false;
+        return isProbing
+                ? concat(List.of(Output.WITHDRAW_WAKEUP), onErasureCompleted(conditions))
+                : List.of(Output.COMPLETE_ERASURE);
     }
 
     public List<Output> onErasureCompleted(Conditions conditions) {
@@ -335,7 +469,7 @@ public final class Lifecycle {
         if (!conditions.hasQueuedRequests()) {
             return concat(stop, List.of(Output.CLEAR_QUEUE));
         }
-        isProbing = !conditions.hasQueuedWork();
+        isProbing = !conditions.hasQueuedCommands();
         pendingPassivation = passivation;
         return concat(stop, start(conditions));
     }
@@ -367,11 +501,7 @@ public final class Lifecycle {
     }
 
     private List<Output> restartLater(Conditions conditions) {
-        if (conditions.isShardStopping()) {
-            return NONE;
-        }
-        phase = Phase.BACKING_OFF;
-        return List.of(Output.SCHEDULE_RESTART);
+        return conditions.isShardStopping() ? NONE : backOff(!isProbing);
     }
 
     /** The stored state is unknown, and this node may no longer be the owner. */
@@ -402,15 +532,18 @@ public final class Lifecycle {
     /** Continues a pending passivation. Is called whenever the stash and the backlog have nothing to handle now. */
     public List<Output> onQueueDrained() {
         Control command = pendingPassivation;
-        if (command == null || phase != Phase.ACTIVE) {
+        if (command == null || (phase != Phase.ACTIVE && phase != Phase.DORMANT)) {
             return NONE;
         }
         pendingPassivation = null;
+        if (phase == Phase.DORMANT && command == Control.PASSIVATE) {
+            return deactivate();
+        }
         return List.of(command == Control.EVICT ? Output.CONFIRM_EVICTION : Output.DRAIN);
     }
 
     public List<Output> onEvictionConfirmed(Conditions conditions) {
-        return beginPassivation(Control.EVICT, conditions);
+        return phase == Phase.DORMANT ? deactivate() : beginPassivation(Control.EVICT, conditions);
     }
 
     public List<Output> onDrainChecked(boolean hasBackgroundWork, Conditions conditions) {
@@ -449,6 +582,7 @@ public final class Lifecycle {
     private List<Output> deactivate() {
         phase = Phase.INACTIVE;
         pendingPassivation = null;
+        isActivationRequested = false;
         return concat(closeInstance(), List.of(Output.RELEASE_CAPACITY));
     }
 

@@ -10,7 +10,9 @@ public enum Output {
 
     /** Runs its handler; then {@link Lifecycle#onInputHandled}. */
     HANDLE,
-    /** Keeps it until the entity is active or backing off. */
+    /** Answers it without any effect. If that is impossible, stashes it first in line; then {@link Lifecycle#revive}. */
+    SERVE_READ,
+    /** Keeps it until the entity is active, dormant or backing off. */
     STASH,
     REFUSE_AS_STOPPED,
     REFUSE_DURING_BACKOFF,
@@ -39,6 +41,8 @@ public enum Output {
     FINISH_RECOVERY,
     /** Answers the queued settlement queries and wake-ups; then {@link Lifecycle#onProbeAnswered}. */
     ANSWER_PROBES,
+    /** Ends the recovery of an erased entity without running {@code onActivate}. */
+    BECOME_DORMANT,
     /** Then {@link Lifecycle#onStartFailed} if it throws. */
     RUN_ON_ACTIVATE,
     /** Logs the store's failure; then {@link Lifecycle#onStartFailed}. */
@@ -67,6 +71,10 @@ public enum Output {
     ABANDON_WRITE,
 
     // Erasing.
+    /** Then {@link Lifecycle#onStoreResult}. */
+    ERASE_DATA,
+    /** Ends the recovery of an entity whose erasure was interrupted, and removes it from the wake-up schedule. */
+    WITHDRAW_WAKEUP,
 
     /** Then {@link Lifecycle#onRememberedListUpdated}. */
     ERASE_FROM_REMEMBERED,
@@ -82,12 +90,18 @@ public enum Output {
     CHECK_BACKOFF,
     /** Sends {@link Input.Control#ACTIVATE} at the end of the backoff. */
     SCHEDULE_RESTART,
+    /** Sends {@link Input.Control#RESUME_ERASURE} at the end of the backoff. */
+    SCHEDULE_RESUMED_ERASURE,
     /** Sends {@link Input.Control#END_BACKOFF} at the end of the backoff. */
     SCHEDULE_END_OF_BACKOFF,
     /** Sends {@link Input.Control#CHECK_LEASE} after a fixed delay. */
     SCHEDULE_LEASE_CHECK,
 
     // Stopping.
+    /** Sends {@link Input.Control#CHECK_DORMANCY} after a fixed delay. */
+    SCHEDULE_DORMANCY_CHECK,
+    /** Then {@link Lifecycle#onDormancyChecked}. */
+    CHECK_DORMANCY,
 
     ABORT_LONG_RECOVERY,
     /** Then {@link Lifecycle#onEvictionConfirmed}, unless the entity has become busy. */

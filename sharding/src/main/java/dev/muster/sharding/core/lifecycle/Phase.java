@@ -8,9 +8,13 @@ public enum Phase {
     REGISTERING,
     /** An instance is being created and loaded. */
     RECOVERING,
-    /** The only phase in which inputs are handled. */
+    /** The entity is erased, and an instance that has not been activated serves reads from its initial state. */
+    DORMANT,
+    /** The only phase in which inputs can have effects. */
     ACTIVE,
     WRITING,
+    /** The list of remembered entities is recording that the entity is about to be erased. */
+    MARKING,
     /** The entity's stored data is being erased. */
     ERASING,
     /** The erased entity is being removed from the list of remembered entities. */

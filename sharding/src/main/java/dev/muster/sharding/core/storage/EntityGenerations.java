@@ -1,5 +1,10 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryRecord;
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * The rules that encode erasures in sequence numbers. A generation is the life of an entity ID between two erasures. An
  * erasure advances the sequence number to the next multiple of {@value #GENERATION_SPACING}, so a gap that ends at such
@@ -12,7 +17,33 @@ package dev.muster.sharding.core.storage;
 public final class EntityGenerations {
     static final long GENERATION_SPACING = 1 << 20;
 
+    private static final String ERASURE_PREFIX = "muster-erased ";
+
     private EntityGenerations() {}
+
+    /**
+     * Adds the number of the last erasure, unless it is 0, to a snapshot's delivery state. The journal no longer shows it
+     * once old events have been deleted. It is stored like the checkpoints of {@link EventCounter}.
+     */
+    static DeliveryRecord addErasureTo(DeliveryRecord deliveryState, long erasedAtNr) {
+        if (erasedAtNr == 0) {
+            return deliveryState;
+        }
+        List<DeliveryEntry> entries = new ArrayList<>(deliveryState.entries());
+        entries.add(new DeliveryEntry.ReminderRemoved(ERASURE_PREFIX + erasedAtNr));
+        return new DeliveryRecord(deliveryState.evictedBeforeMillis(), deliveryState.replies(), entries);
+    }
+
+    /** Returns the number that {@link #addErasureTo} has added, or 0. */
+    static long readErasure(DeliveryRecord deliveryState) {
+        for (DeliveryEntry entry : deliveryState.entries()) {
+            if (entry instanceof DeliveryEntry.ReminderRemoved removal
+                    && removal.name().startsWith(ERASURE_PREFIX)) {
+                return Long.parseLong(removal.name().substring(ERASURE_PREFIX.length()));
+            }
+        }
+        return 0;
+    }
 
     /** Returns the sequence number at which a generation ends, given that of its last event. */
     static long generationEnd(long lastSequenceNr) {

@@ -90,6 +90,16 @@ public interface EntityStorage {
         return 0;
     }
 
+    /** Returns whether the recovery has found that the entity was erased, and has stored nothing since. */
+    default boolean isErased() {
+        return false;
+    }
+
+    /** Returns the sequence number at which an event-sourced entity was last erased, or 0. */
+    default long erasedAtNr() {
+        return 0;
+    }
+
     /** Returns why the recovery has failed if the stored data is the cause, and otherwise null. */
     default @Nullable UnreadableData unreadableData() {
         return null;

@@ -67,6 +67,16 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
+    public boolean isErased() {
+        return lastSequenceNr > 0 && lastSequenceNr == erasedAtNr();
+    }
+
+    @Override
+    public long erasedAtNr() {
+        return snapshots.erasedAtNr();
+    }
+
+    @Override
     public @Nullable UnreadableData unreadableData() {
         return unreadableData;
     }
@@ -136,15 +146,24 @@ final class EventStorage implements EntityStorage {
 
     /**
      * Deletes the events first, because the journal does that atomically and only for the owner. From then on the
-     * entity counts as erased, and any snapshot left behind belongs to an earlier generation.
+     * entity counts as erased, and any snapshot left behind belongs to an earlier generation. Unless the store
+     * removes the snapshots itself, they are deleted next, and no save may be in flight that could land afterward.
      */
     @Override
     public void erase() {
         long endNr = EntityGenerations.generationEnd(lastSequenceNr);
+        if (store.store().erasesSnapshots()) {
+            reportWhenComplete(session().deleteTo(endNr));
+            return;
+        }
+        Consumer<Throwable> onFailure = cause -> report(StoreResult.FAILED, cause);
         whenComplete(
-                session().deleteTo(endNr),
-                deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
-                cause -> report(StoreResult.FAILED, cause));
+                session().whenSavesEnded(),
+                saved -> whenComplete(
+                        session().deleteTo(endNr),
+                        deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
+                        onFailure),
+                onFailure);
     }
 
     @Override

@@ -37,6 +37,8 @@ final class SnapshotWriter {
     /** The sequence number up to which this instance has requested the deletion of events. */
     private long deletedUpTo;
 
+    private long erasedAtNr;
+
     SnapshotWriter(EventStorage storage) {
         this.storage = storage;
     }
@@ -53,14 +55,21 @@ final class SnapshotWriter {
         hasForeignSnapshots = plan.hasForeignSnapshots();
         eventCounter = EventCounter.restore(
                 keptEvents(), plan.replayAfterNr(), start == null ? DeliveryRecord.EMPTY : start.deliveryState());
+        erasedAtNr = start == null ? 0 : EntityGenerations.readErasure(start.deliveryState());
         lastSnapshot = null;
         deferredDeletion = null;
         sinceSnapshot.reset();
     }
 
+    /** Returns the sequence number of the last erasure, or 0 if there was none or an earlier release saved the snapshot. */
+    long erasedAtNr() {
+        return erasedAtNr;
+    }
+
     /** Starts counting anew, because the entity was erased at this sequence number. */
     void startGeneration(long sequenceNr) {
         eventCounter = new EventCounter(keptEvents(), sequenceNr);
+        erasedAtNr = sequenceNr;
         sinceSnapshot.reset();
     }
 
@@ -134,7 +143,9 @@ final class SnapshotWriter {
         try {
             return new StoredState(
                     storage.type().protocol().encodeState(instance.behavior().state()),
-                    counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()));
+                    EntityGenerations.addErasureTo(
+                            counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()),
+                            erasedAtNr));
         } catch (Throwable unserializable) { // The accessors of a record are user code.
             LOG.warn(
                     "[{}] failed to encode a snapshot and continues without it: [{}]",

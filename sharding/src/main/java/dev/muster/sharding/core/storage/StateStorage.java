@@ -32,6 +32,7 @@ final class StateStorage implements EntityStorage {
     private final Platform platform;
     private final String persistenceId;
     private long revision;
+    private boolean isErased;
     private volatile StateFence fence = StateFence.NONE;
 
     private @Nullable UnreadableData unreadableData;
@@ -60,6 +61,11 @@ final class StateStorage implements EntityStorage {
     @Override
     public String displayName() {
         return "the state store";
+    }
+
+    @Override
+    public boolean isErased() {
+        return isErased;
     }
 
     @Override
@@ -176,7 +182,8 @@ final class StateStorage implements EntityStorage {
 
     private void restore(Instance instance, AcquiredState stored) {
         stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
-            if (revision > 0) {
+            isErased = revision > 0;
+            if (isErased) {
                 instance.getOrCreateTracker()
                         .startNewGeneration(instance.behavior().now());
             }

@@ -17,6 +17,9 @@ public interface ProcessType {
     /** Returns the wire name of the request that starts a process. */
     String startRequestName();
 
+    /** Returns whether the request with a wire name only reads the process's status, or waits for it. */
+    boolean isQuery(String requestName);
+
     /** Returns whether the process has set a reminder for its own use. */
     boolean ownsReminder(String name);
 

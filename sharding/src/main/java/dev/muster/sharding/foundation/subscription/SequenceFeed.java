@@ -34,6 +34,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private long epoch;
     private long position = WatchKey.NO_POSITION;
     private long moveCount;
+    private long erasureCount;
     private boolean isReading;
     private int readFailures;
 
@@ -67,6 +68,10 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
                     || subscribers().stream().allMatch(subscription -> isAtFeed(subscription.cursor()))) {
                 recent.clear();
                 recentBytes = 0;
+            }
+            if (batch.gap() == Update.GapReason.ERASED) {
+                erasureCount++;
+                subscribers().forEach(subscription -> subscription.cursor().batch = null);
             }
             if (isMoved && position != WatchKey.NO_POSITION) {
                 remember(batch);
@@ -197,15 +202,20 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
         Cursor cursor = catchingUp.iterator().next().cursor();
         WatchKey key = new WatchKey(WatchKey.NO_FEED, cursor.epoch, cursor.position, true);
         long moveCountAtStart = moveCount;
+        long erasureCountAtStart = erasureCount;
         send(
                 key,
-                result -> onRead(Batch.decode(key, result, decoder), moveCountAtStart),
+                result -> onRead(Batch.decode(key, result, decoder), moveCountAtStart, erasureCountAtStart),
                 failure -> onReadFailed(key, failure));
     }
 
-    private synchronized void onRead(Batch<T> batch, long moveCountAtStart) {
+    private synchronized void onRead(Batch<T> batch, long moveCountAtStart, long erasureCountAtStart) {
         isReading = false;
         readFailures = 0;
+        if (erasureCount != erasureCountAtStart) { // The batch may hold erased events.
+            readNext();
+            return;
+        }
         for (FeedSubscription<Update<T>> subscription : List.copyOf(catchingUp)) {
             Cursor cursor = subscription.cursor();
             boolean isCovered = batch.covers(cursor);

@@ -57,6 +57,11 @@ final class SimulatedStoreClient implements Store {
     }
 
     @Override
+    public boolean erasesSnapshots() {
+        return true;
+    }
+
+    @Override
     public CompletableFuture<AcquiredState> acquireState(String persistenceId) {
         SimulatedStore store = current.get();
         return store.start(Access.READ, persistenceId, () -> store.memory().acquireState(persistenceId));

@@ -169,9 +169,8 @@ class LifecycleTest {
         entity.hasDueWork = true;
         entity.receive(WAKEUP);
 
-        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(FINISH_RECOVERY, CLOSE_INSTANCE, ADD_TO_REMEMBERED);
-        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(CREATE_INSTANCE, RECOVER);
-        assertThat(entity.storeAnswers(SUCCEEDED)).endsWith(RUN_ON_ACTIVATE, RUN_DUE_WORK);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(FINISH_RECOVERY, ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(RUN_ON_ACTIVATE, RUN_DUE_WORK);
     }
 
     @Test
@@ -265,8 +264,69 @@ class LifecycleTest {
         entity.isRemembered = true;
         startErasure();
 
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(Output.ERASE_DATA);
         assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(ERASE_FROM_REMEMBERED);
         assertThat(entity.storeAnswers(SUCCEEDED)).startsWith(COMPLETE_ERASURE).endsWith(CLEAR_QUEUE);
+    }
+
+    @Test
+    void a_poll_does_not_revive_an_erased_entity() {
+        entity.isRemembered = true;
+        entity.isErased = true;
+
+        assertThat(entity.receive(POLL)).doesNotContain(ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED))
+                .endsWith(Output.SERVE_READ)
+                .doesNotContain(ADD_TO_REMEMBERED, RUN_ON_ACTIVATE);
+    }
+
+    @Test
+    void a_call_revives_a_dormant_entity_without_another_recovery() {
+        becomeDormant();
+
+        assertThat(entity.receive(CALL)).containsExactly(Output.STASH, ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).startsWith(RUN_ON_ACTIVATE, HANDLE);
+    }
+
+    @Test
+    void a_dormant_entity_stops_without_callbacks_once_nobody_watches_it() {
+        becomeDormant();
+
+        entity.isWatched = true;
+        assertThat(entity.receive(Input.Control.CHECK_DORMANCY)).endsWith(Output.SCHEDULE_DORMANCY_CHECK);
+        entity.isWatched = false;
+        assertThat(entity.receive(Input.Control.CHECK_DORMANCY))
+                .containsExactly(Output.CHECK_DORMANCY, CLOSE_INSTANCE, RELEASE_CAPACITY);
+    }
+
+    @Test
+    void a_failing_query_does_not_revive_a_dormant_entity() {
+        becomeDormant();
+        entity.canRestart = false;
+
+        assertThat(entity.handlerFails(false)).doesNotContain(Output.SCHEDULE_RESTART);
+    }
+
+    @Test
+    void an_erasure_with_an_unknown_outcome_is_resumed_if_it_has_committed() {
+        entity.isRemembered = true;
+        startErasure();
+        entity.storeAnswers(SUCCEEDED);
+        entity.isErased = true;
+
+        assertThat(entity.storeAnswers(StoreResult.FAILED)).contains(Output.SCHEDULE_RESUMED_ERASURE);
+        assertThat(entity.receive(Input.Control.RESUME_ERASURE)).doesNotContain(ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(FINISH_RECOVERY, ERASE_FROM_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).endsWith(CLEAR_QUEUE).doesNotContain(COMPLETE_ERASURE);
+    }
+
+    @Test
+    void a_marked_entity_that_still_has_its_data_is_remembered_again() {
+        entity.isRemembered = true;
+        entity.receive(Input.Control.RESUME_ERASURE);
+
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(FINISH_RECOVERY, ADD_TO_REMEMBERED);
+        assertThat(entity.storeAnswers(SUCCEEDED)).containsExactly(RUN_ON_ACTIVATE);
     }
 
     @Test
@@ -372,6 +432,13 @@ class LifecycleTest {
         entity.activate();
         entity.writesIn = HANDLE;
         entity.receive(CALL);
+    }
+
+    private void becomeDormant() {
+        entity.isRemembered = true;
+        entity.isErased = true;
+        entity.receive(POLL);
+        entity.storeAnswers(SUCCEEDED);
     }
 
     private void startErasure() {

@@ -18,6 +18,8 @@ final class Scenario implements Conditions {
     boolean canRestart = true;
     boolean hasBacklog;
     boolean hasDueWork;
+    boolean isErased;
+    boolean isWatched;
     boolean hasBackgroundWork;
     boolean isEvictionCanceled;
 
@@ -49,7 +51,7 @@ final class Scenario implements Conditions {
     }
 
     List<Output> storeAnswers(StoreResult result) {
-        boolean isList = phase() == Phase.REGISTERING || phase() == Phase.UNREGISTERING;
+        boolean isList = phase() == Phase.REGISTERING || phase() == Phase.MARKING || phase() == Phase.UNREGISTERING;
         perform(
                 isList
                         ? lifecycle.onRememberedListUpdated(result == StoreResult.SUCCEEDED, this)
@@ -82,7 +84,7 @@ final class Scenario implements Conditions {
                 lifecycle.onWriteStarted();
             } else if (output == Output.HANDLE && erases) {
                 erases = false;
-                lifecycle.onErasureStarted();
+                lifecycle.onErasureStarted(isRemembered);
             }
             switch (output) {
                 case STASH -> stash.add(input);
@@ -101,7 +103,8 @@ final class Scenario implements Conditions {
         return switch (output) {
             case HANDLE -> lifecycle.onInputHandled();
             case CREATE_INSTANCE -> lifecycle.onInstanceCreated(true, this);
-            case FINISH_RECOVERY -> lifecycle.onRecovered(hasDueWork, this);
+            case FINISH_RECOVERY -> lifecycle.onRecovered(hasDueWork, isErased, this);
+            case CHECK_DORMANCY -> lifecycle.onDormancyChecked(isWatched);
             case ANSWER_PROBES -> lifecycle.onProbeAnswered();
             case FAIL_START -> lifecycle.onStartFailed(false, this);
             case FAIL_START_WITHOUT_LEASE -> lifecycle.onStartFailed(true, this);
@@ -124,6 +127,11 @@ final class Scenario implements Conditions {
     @Override
     public boolean hasQueuedWork() {
         return hasBacklog || stash.stream().anyMatch(Lifecycle::requiresActivation);
+    }
+
+    @Override
+    public boolean hasQueuedCommands() {
+        return hasBacklog || stash.stream().anyMatch(Lifecycle::revives);
     }
 
     @Override
