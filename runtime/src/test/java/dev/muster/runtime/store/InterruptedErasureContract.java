@@ -132,6 +132,9 @@ abstract class InterruptedErasureContract {
             assertThat(whole).allMatch(attempt -> secrets.isWhole(node, attempt.kind(), attempt.id()));
             whole.forEach(attempt -> Secrets.erase(node, attempt.kind(), attempt.id()));
             assertThat(withMarkerInStore(attempts)).isEmpty();
+            assertThat(erased)
+                    .as("revived")
+                    .noneMatch(attempt -> secrets.activatedLogbooks().contains(attempt.id()));
             return erased;
         }
     }
