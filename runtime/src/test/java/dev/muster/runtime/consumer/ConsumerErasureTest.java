@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Erases and damages events on a real node. */
+@Tag("slow")
 @Tag("real-time")
 class ConsumerErasureTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -82,7 +83,6 @@ class ConsumerErasureTest {
     }
 
     @Test
-    @Tag("slow")
     void a_failing_erasure_is_named_and_can_be_skipped() {
         Node.Builder shop = shop().consumer(
                         "view",
@@ -108,7 +108,6 @@ class ConsumerErasureTest {
     }
 
     @Test
-    @Tag("slow")
     void a_damaged_event_is_named_and_can_be_skipped() throws SQLException {
         try (Node node = withPlainConsumer(shop()).start()) {
             EventConsumer consumer = node.consumer("plain");
@@ -130,7 +129,6 @@ class ConsumerErasureTest {
     }
 
     @Test
-    @Tag("slow")
     void a_reset_lets_a_release_without_the_handler_run_the_consumer() {
         try (Node node = withErasures(shop()).start()) {
             add(node, 1);
@@ -148,7 +146,6 @@ class ConsumerErasureTest {
     }
 
     @Test
-    @Tag("slow")
     void keep_rollback_lets_a_release_without_the_handler_continue() {
         try (Node node = withErasures(shop()).start()) {
             add(node, 1);
@@ -169,14 +166,12 @@ class ConsumerErasureTest {
     }
 
     @Test
-    @Tag("slow")
     void a_node_with_a_custom_event_log_refuses_an_erasure_handler() {
         assertThatThrownBy(() -> withErasures(shop()).settings(CUSTOM_LOG).start())
                 .hasMessageContaining("[view] handles erasures, which a custom EventLog cannot supply");
     }
 
     @Test
-    @Tag("slow")
     void reading_again_after_a_pause_repeats_no_call_even_if_the_log_repeats_events() {
         try (Node node = withPlainConsumer(shop()).settings(CUSTOM_LOG).start()) {
             add(node, 1);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.EntityRef;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -177,6 +178,25 @@ class SimulatedErasuresTest {
             app.settle();
 
             assertThat(view.calls).containsExactly("0", "gap");
+        }
+    }
+
+    @Test
+    void an_event_that_is_erased_during_a_short_pause_becomes_a_gap() {
+        try (ApplicationKit app = ApplicationKit.of(view.withoutErasures(), 1)) {
+            add(app, 1);
+            app.settle();
+            EntityRef<ConsumerShare> share =
+                    app.entity(ConsumerShare.class, "view|Order|" + SimulatedConsumerHost.shareIndexOf("Order|a"));
+            share.await(new ConsumerShare.Pause());
+            add(app, 2);
+            app.advance(Duration.ofSeconds(1));
+
+            erase(app);
+            share.await(new ConsumerShare.Resume());
+            app.settle();
+
+            assertThat(view.calls).containsExactly("1", "gap");
         }
     }
 
