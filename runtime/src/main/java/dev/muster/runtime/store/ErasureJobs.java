@@ -2,12 +2,12 @@ package dev.muster.runtime.store;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
@@ -88,6 +88,10 @@ public final class ErasureJobs implements AutoCloseable {
     }
 
     static String messageOf(Throwable failure) {
-        return String.valueOf(PluginFutures.unwrap(failure).getMessage());
+        return String.valueOf(unwrap(failure).getMessage());
+    }
+
+    static Throwable unwrap(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 }

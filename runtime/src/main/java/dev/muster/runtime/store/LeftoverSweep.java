@@ -2,7 +2,6 @@ package dev.muster.runtime.store;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.StateFence;
-import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
@@ -105,7 +104,7 @@ final class LeftoverSweep {
                 })
                 .whenComplete((delay, failure) -> {
                     // The position may be that of another kind of store, from which this one was copied.
-                    if (failure != null && PluginFutures.unwrap(failure) instanceof IllegalArgumentException) {
+                    if (failure != null && ErasureJobs.unwrap(failure) instanceof IllegalArgumentException) {
                         run = new Run(current.fence(), current.revision(), Optional.empty(), 0, current.cleaned());
                     }
                 });
