@@ -21,7 +21,7 @@ END IF;
 
 -- These locks keep out other upgrades and ANALYZE, but no reader or writer. Autovacuum gives way after one second.
 SET LOCAL lock_timeout = '1500ms';
-LOCK TABLE muster.store, muster.event, muster.snapshot, muster.state IN SHARE UPDATE EXCLUSIVE MODE;
+LOCK TABLE muster.store, muster.entity, muster.event, muster.snapshot, muster.state IN SHARE UPDATE EXCLUSIVE MODE;
 IF to_regprocedure('muster.schema_version()') IS NOT NULL THEN
     PERFORM set_config('lock_timeout', former_lock_timeout, true);
     RETURN;

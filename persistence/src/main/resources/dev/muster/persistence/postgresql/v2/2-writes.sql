@@ -1,3 +1,7 @@
+-- Beside an old snapshot, an update that has to leave its page checks the unique indexes against each earlier version
+-- that did so. More room in new pages makes both rarer. Existing pages stay as they are.
+ALTER TABLE muster.entity SET (fillfactor = 30);
+
 -- The next three functions look up one row. The planner inlines them, so call them in FROM, with enable_seqscan off.
 -- Their LIMIT keeps it from joining a whole table that was small when the plan was made. They read the index backward,
 -- where a row's newest version usually comes first, because an old snapshot keeps all earlier versions. An equality
