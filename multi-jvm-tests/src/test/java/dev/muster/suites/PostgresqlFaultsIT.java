@@ -134,7 +134,7 @@ class PostgresqlFaultsIT {
         void each_transfer_counts_once_during_a_dump_a_reindex_and_the_promotion_of_a_lagging_standby(Cluster cluster) {
             requireEachTransferOnce(cluster, clients -> {
                 dumpWhile(cluster, clients::awaitProgress);
-                primary.execute("REINDEX SCHEMA muster");
+                primary.execute("REINDEX DATABASE " + DATABASE);
                 clients.awaitProgress();
 
                 standby.execute("SELECT pg_wal_replay_pause()");

@@ -73,7 +73,8 @@ class PostgresqlOutageTest {
     @Tag("slow")
     void writes_continue_on_a_promoted_synchronous_standby() {
         PostgresqlServer standby = closeLater(primary.startStandby(true));
-        StoreClient node = closeLater(new StoreClient(PostgresqlServer.multiHostUrl("postgres", primary, standby)));
+        String url = PostgresqlServer.multiHostUrl("postgres", standby, primary);
+        StoreClient node = closeLater(new StoreClient(url.replace("&targetServerType=primary", "")));
         WriteLoad load = closeLater(new WriteLoad(node));
         load.awaitWrites(200);
 

@@ -259,10 +259,10 @@ public final class PostgresqlServer implements AutoCloseable {
 
     /** Promotes this standby to a primary. The old primary is not affected. */
     public synchronized void promote() {
-        if (!isTrue("pg_promote(true, 120)")) {
-            throw new IllegalStateException(
-                    "Timed out after 120 s promoting the standby:\n" + running().log());
-        }
+        // A query that waited would hold a snapshot, which conflicts with the replay of a standby that lags.
+        execute("SELECT pg_promote(false)");
+        ServerProcess standby = running();
+        standby.await("the promotion", () -> standby.log().contains("database system is ready to accept connections"));
     }
 
     /**
