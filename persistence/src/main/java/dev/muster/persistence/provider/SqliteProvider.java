@@ -2,6 +2,7 @@ package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.sqlite.Retirement;
 import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteSettings;
@@ -30,7 +31,7 @@ public final class SqliteProvider implements StoreProvider {
         }
         try {
             Class.forName(DRIVER, false, SqliteProvider.class.getClassLoader());
-            return !SqliteFile.isRetired(file);
+            return !Retirement.isRetired(file);
         } catch (ClassNotFoundException missing) {
             return true;
         }

@@ -4,20 +4,17 @@ import dev.muster.membership.Witness;
 import dev.muster.membership.log.OneLineLogger;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
 import org.slf4j.Logger;
-import org.sqlite.SQLiteConfig;
 
 /** Startup checks and cluster record access for the SQLite store. A node calls these methods while it starts. */
 public final class SqliteFile {
     private static final Logger LOG = OneLineLogger.of(SqliteFile.class);
-    private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
     private SqliteFile() {}
 
@@ -62,20 +59,6 @@ public final class SqliteFile {
             return identity;
         } catch (SQLException | IOException unusable) {
             throw new IllegalStateException(unusable.getMessage(), unusable);
-        }
-    }
-
-    /** Returns whether a file's data has been copied to another store, or false if the file cannot be read. */
-    public static boolean isRetired(Path file) {
-        SQLiteConfig readOnly = new SQLiteConfig();
-        readOnly.setReadOnly(true);
-        readOnly.setBusyTimeout((int) BUSY_TIMEOUT.toMillis());
-        try (Connection connection = SqliteConnections.open(file, readOnly);
-                Statement statement = connection.createStatement();
-                ResultSet trigger = statement.executeQuery(Retirement.SELECT_TRIGGER)) {
-            return trigger.next();
-        } catch (SQLException unreadable) {
-            return false;
         }
     }
 

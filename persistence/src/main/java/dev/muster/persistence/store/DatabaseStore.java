@@ -54,9 +54,7 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
 
     public abstract States states();
 
-    public Erasures erasures() {
-        throw new UnsupportedOperationException();
-    }
+    public abstract Erasures erasures();
 
     @Override
     public boolean erasesSnapshots() {

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
  * The erasures that a store has begun and not finished.
  *
  * <p>An erasure begins with {@link EntityJournal#deleteTo} of a generation's end that lies above the highest sequence
- * number. From that commit on, nothing of the generation can be read or written, and the store either has removed its
+ * number. From that commit on, the generation can be neither recovered nor written, and the store either has removed its
  * entries and snapshots or lists the erasure here. Finishing needs no fence, so any node may do it, also several at once
  * and while the next generation is running. Thread safe, and never blocks.
  */
