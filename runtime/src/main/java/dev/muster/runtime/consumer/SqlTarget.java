@@ -3,6 +3,7 @@ package dev.muster.runtime.consumer;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.store.PooledConnections;
 import dev.muster.runtime.consumer.ConsumerTables.Row;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -259,7 +260,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     private static void abortIfInUse(Connection connection, AtomicBoolean isInUse) {
         try {
             if (isInUse.get()) {
-                connection.abort(Runnable::run);
+                PooledConnections.abort(connection);
             }
         } catch (SQLException | RuntimeException unsupported) {
             LOG.warn("Failed to abort the connection of a consumer that has timed out", unsupported);
@@ -285,7 +286,7 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
         } catch (SQLException broken) {
             originalFailure.addSuppressed(broken);
             try {
-                connection.abort(Runnable::run);
+                PooledConnections.abort(connection);
             } catch (SQLException | RuntimeException unsupported) {
                 originalFailure.addSuppressed(unsupported);
             }

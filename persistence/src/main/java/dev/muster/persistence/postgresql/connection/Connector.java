@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.persistence.store.PooledConnections;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -60,20 +61,9 @@ public final class Connector {
     /** Closes a connection so that a pool does not hand it out again. */
     static void discard(Connection connection) {
         try (connection) {
-            markDiscardedInTomcat(connection);
-            connection.abort(Runnable::run);
+            PooledConnections.abort(connection);
         } catch (SQLException | RuntimeException ignored) {
             // It is broken already.
-        }
-    }
-
-    /** By default, Tomcat's pool validates nothing, and would lend out the aborted connection forever. */
-    private static void markDiscardedInTomcat(Connection connection) {
-        try {
-            Class<?> pooled = Class.forName("org.apache.tomcat.jdbc.pool.PooledConnection");
-            pooled.getMethod("setDiscarded", boolean.class).invoke(connection.unwrap(pooled), true);
-        } catch (ReflectiveOperationException | SQLException ignored) {
-            // The connection does not come from that pool.
         }
     }
 

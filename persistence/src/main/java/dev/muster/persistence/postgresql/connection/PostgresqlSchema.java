@@ -66,7 +66,7 @@ public final class PostgresqlSchema {
 
     /** Returns the script that upgrades a schema from version 1. It does nothing if that has happened already. */
     public static String upgradeScript(String schema) {
-        return qualify(readUpgradeScript(), schema);
+        return qualify(read("V2__harden_muster_store.sql"), schema);
     }
 
     /** Returns a script that brings a schema to the latest version, whether it is missing, outdated or up to date. */
@@ -223,14 +223,6 @@ public final class PostgresqlSchema {
             }
             return new StoreRow(row.getString(2), row.getString(3), row.getLong(4), row.getBoolean(5));
         }
-    }
-
-    private static String readUpgradeScript() {
-        return String.join(
-                "\n",
-                List.of("0-start", "1-server", "2-writes", "3-log", "4-erasure", "9-finish").stream()
-                        .map(part -> read("v2/" + part + ".sql"))
-                        .toList());
     }
 
     private static String read(String name) {

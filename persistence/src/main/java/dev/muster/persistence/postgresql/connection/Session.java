@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary, and leaves no state in the server's
- * session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
+ * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary, and leaves
+ * no state in the server's session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
  */
 public final class Session {
     private static final String START_WRITER = """

@@ -1,3 +1,62 @@
+-- Upgrades Muster's PostgreSQL store to schema version 2. Nodes may keep running, including those of earlier releases.
+--
+-- The script is one statement, so it takes effect completely or not at all, and it does nothing if the schema has been
+-- upgraded already. It neither scans nor rewrites a table. It needs some tables to itself for a moment; if another
+-- transaction keeps using one, as pg_dump does, it fails with a lock timeout. Run it again later in that case.
+--
+-- store.version stays 1, because it tells the nodes of earlier releases whether they can use the schema.
+
+DO $upgrade$
+DECLARE
+    former_lock_timeout CONSTANT text := current_setting('lock_timeout');
+    this_schema CONSTANT oid := 'muster'::regnamespace;
+    former_relations oid[];
+    former_functions oid[];
+    target record;
+    privilege record;
+BEGIN
+IF to_regprocedure('muster.schema_version()') IS NOT NULL THEN
+    RETURN;
+END IF;
+
+-- These locks keep out other upgrades and ANALYZE, but no reader or writer. Autovacuum gives way after one second.
+SET LOCAL lock_timeout = '1500ms';
+LOCK TABLE muster.store, muster.entity, muster.event, muster.snapshot, muster.state IN SHARE UPDATE EXCLUSIVE MODE;
+IF to_regprocedure('muster.schema_version()') IS NOT NULL THEN
+    PERFORM set_config('lock_timeout', former_lock_timeout, true);
+    RETURN;
+END IF;
+IF (SELECT to_regnamespace(quote_ident(substring(prosrc FROM '(\w+)"?\.state'))) IS DISTINCT FROM this_schema
+    FROM pg_proc WHERE pronamespace = this_schema AND proname = 'load_states') THEN
+    RAISE 'the schema % has been renamed, but its functions still use the former name', this_schema::regnamespace;
+END IF;
+former_relations := ARRAY(SELECT oid FROM pg_class WHERE relnamespace = this_schema);
+former_functions := ARRAY(SELECT oid FROM pg_proc WHERE pronamespace = this_schema);
+
+-- Writers queue behind every further lock. The store's functions give up sooner, so the upgrade wins a deadlock.
+SET LOCAL lock_timeout = '250ms';
+
+EXECUTE $changes$
+
+CREATE FUNCTION muster.schema_version() RETURNS int LANGUAGE sql IMMUTABLE RETURN 2;
+
+-- Fails with MU001 unless every writer has at least the given count, and no other node has recorded a loss. Only a
+-- primary can show a loss, because a standby may have received commits that it has not replayed yet. A transaction that
+-- began on a standby stays read-only even if the promotion ends meanwhile.
+CREATE OR REPLACE FUNCTION muster.check_writes(writer_ids bigint[], write_counts bigint[]) RETURNS void
+LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan
+SET lock_timeout = '100ms' AS $$
+BEGIN
+    IF EXISTS (SELECT FROM unnest(writer_ids, write_counts) known(id, writes)
+               WHERE coalesce((SELECT w.writes FROM muster.writer w WHERE w.id = known.id), 0) < known.writes)
+            OR EXISTS (SELECT FROM muster.detected_loss) THEN
+        IF current_setting('transaction_read_only')::boolean THEN
+            RAISE 'the server is a standby or read-only' USING ERRCODE = 'read_only_sql_transaction';
+        END IF;
+        RAISE 'acknowledged writes are missing' USING ERRCODE = 'MU001';
+    END IF;
+END $$;
+
 -- Beside an old snapshot, an update that has to leave its page checks the unique indexes against each earlier version
 -- that did so. More room in new pages makes both rarer. Existing pages stay as they are.
 ALTER TABLE muster.entity SET (fillfactor = 30);
@@ -115,10 +174,10 @@ END $$;
 
 -- Part of advance_log, which holds the lock. Numbers committed batches, and returns whether more may be left.
 --
--- The bound passes batches that follow it without a gap. A gap is a write that has failed or has yet to commit. A writer
--- locks pending before it draws its batch, so a gap below a batch that an earlier call has seen belongs to a transaction
--- that has ended or that writers_of lists now. Once those have ended too, the next scan sees all that they committed,
--- and the bound can pass the gap. Transactions that do not write to pending never hold the bound back.
+-- The bound passes batches that follow it without a gap. A gap is a write that has failed or has yet to commit. A
+-- writer locks pending before it draws its batch, so a gap below a batch that an earlier call has seen belongs to a
+-- transaction that has ended or that writers_of lists now. Once those have ended too, the next scan sees all that they
+-- committed, and the bound can pass the gap. Transactions that do not write to pending never hold the bound back.
 CREATE FUNCTION muster.number_pending(max_unsettled int) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
     max_batches CONSTANT int := 5000;
@@ -564,3 +623,351 @@ BEGIN
     PERFORM muster.store_entries(entity_key, new_owner, 0, entry_nrs, are_events, bodies);
     RETURN entity_key;
 END $$;
+
+-- The end of each entity's last erasure that the log announces. Erasures from before schema version 2 have no row.
+CREATE TABLE muster.announced_erasure (key bigint PRIMARY KEY, erased_to bigint NOT NULL);
+
+-- Returns the mark for the rows that are numbered next: about the time in microseconds, and above all earlier marks
+-- even if the clock has gone back. The caller must hold the lock for numbering.
+CREATE FUNCTION muster.next_log_mark() RETURNS bigint
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_sort = off AS $$
+BEGIN
+    RETURN 1 + (random() * 100)::bigint + greatest(
+        (SELECT l.mark FROM muster.log l ORDER BY l.position DESC LIMIT 1),
+        (extract(epoch FROM clock_timestamp()) * 1e6)::bigint);
+END $$;
+
+-- Like read_log, with two additions. Unless slice_bits is null, it has a bit for each slice, which selects it.
+--
+-- With with_erasures, a row's erased_to is what a reader that asks for erasures gets in its place: the erasure with
+-- that number, or nothing if it is 0. The log's entries for erasures are included, and have the same number as nr.
+CREATE FUNCTION muster.read_log_entries(
+    entity_type bytea, after_position bigint, after_mark bigint, after_key bigint, after_nr bigint,
+    first_slice int, last_slice int, stripes int, stripe int, max_rows int, max_bytes bigint,
+    slice_bits bytea, with_erasures boolean)
+RETURNS TABLE (
+    log_position bigint, mark bigint, key bigint, nr bigint, stored_millis bigint, id bytea, body bytea,
+    erased_to bigint)
+LANGUAGE plpgsql STABLE SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
+DECLARE
+    max_random_mark CONSTANT bigint := 1e15 + 1;
+    batch muster.log;
+    entry record;
+    entries_left int := 20000;
+BEGIN
+    SELECT l.position, l.mark INTO batch.position, batch.mark FROM muster.log l
+    WHERE l.position <= after_position ORDER BY l.position DESC LIMIT 1;
+    IF batch.position = after_position THEN
+        IF after_mark NOT IN (0, batch.mark) THEN
+            RAISE 'the offset is not in this log' USING ERRCODE = 'MU002';
+        END IF;
+    -- The offset's row is gone. Marks rise with time, except for the random ones of schema version 1, so an earlier
+    -- row with a higher mark was numbered after the offset had been issued, and the reader would skip it.
+    ELSIF after_mark > max_random_mark AND batch.mark > after_mark OR after_position > muster.log_head() THEN
+        RAISE 'the offset is not in this log' USING ERRCODE = 'MU002';
+    END IF;
+    -- The row comparison keeps the planner on log_by_type, even if most of the log has another type.
+    FOR batch IN SELECT * FROM muster.log l
+            WHERE (l.type, l.position) >= (entity_type, after_position) AND l.type <= entity_type
+            ORDER BY l.type, l.position LIMIT 2000 LOOP
+        log_position := batch.position;
+        mark := batch.mark;
+        stored_millis := extract(epoch FROM batch.stored_at) * 1000;
+        FOR entry IN
+                SELECT u.key, u.nr, u.is_erasure, e.id, e.deleted_to,
+                    (SELECT v.body FROM muster.event v WHERE v.key = u.key AND v.nr = u.nr AND u.nr > e.deleted_to)
+                FROM (SELECT a.key, abs(a.nr) AS nr, a.nr < 0 AS is_erasure
+                      FROM unnest(batch.keys, batch.nrs, batch.slices) a(key, nr, slice)
+                      WHERE a.slice BETWEEN first_slice AND last_slice AND a.slice % stripes = stripe
+                          AND (slice_bits IS NULL OR get_bit(slice_bits, a.slice) = 1)
+                          AND (a.nr > 0 OR with_erasures)
+                          AND (batch.position > after_position OR (a.key, abs(a.nr)) > (after_key, after_nr))
+                      ORDER BY 1, 2 OFFSET 0) u
+                CROSS JOIN muster.entity_with_key(u.key) e
+                WHERE u.is_erasure OR u.nr >= e.last_deleted_event ORDER BY u.key, u.nr LOOP
+            key := entry.key;
+            nr := entry.nr;
+            id := entry.id;
+            body := entry.body;
+            erased_to := NULL;
+            IF entry.is_erasure THEN
+                erased_to := nr;
+            ELSIF with_erasures AND nr < entry.deleted_to THEN
+                IF nr < (SELECT a.erased_to FROM muster.announced_erasure a WHERE a.key = entry.key) THEN
+                    erased_to := 0;
+                ELSIF entry.deleted_to % 1048576 = 0 THEN
+                    erased_to := entry.deleted_to;
+                END IF;
+            END IF;
+            RETURN NEXT;
+            max_rows := max_rows - 1;
+            max_bytes := max_bytes - coalesce(octet_length(body), 0);
+            IF max_rows <= 0 OR max_bytes <= 0 THEN
+                RETURN;
+            END IF;
+        END LOOP;
+        entries_left := entries_left - cardinality(batch.keys);
+        EXIT WHEN entries_left <= 0 AND batch.position > after_position;
+    END LOOP;
+    IF log_position IS NOT NULL THEN
+        id := NULL;
+        body := NULL;
+        RETURN NEXT;
+    END IF;
+END $$;
+
+CREATE OR REPLACE FUNCTION muster.read_log(
+    entity_type bytea, after_position bigint, after_mark bigint, after_key bigint, after_nr bigint,
+    first_slice int, last_slice int, stripes int, stripe int, max_rows int, max_bytes bigint)
+RETURNS TABLE (log_position bigint, mark bigint, key bigint, nr bigint, stored_millis bigint, id bytea, body bytea)
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN QUERY
+    SELECT e.log_position, e.mark, e.key, e.nr, e.stored_millis, e.id, e.body
+    FROM muster.read_log_entries(
+        entity_type, after_position, after_mark, after_key, after_nr, first_slice, last_slice, stripes, stripe,
+        max_rows, max_bytes, NULL, false) e;
+END $$;
+
+CREATE OR REPLACE FUNCTION muster.log_position_before(millis bigint) RETURNS bigint
+LANGUAGE plpgsql STABLE SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
+DECLARE
+    low bigint := 0;
+    high bigint := muster.log_head();
+    middle bigint;
+BEGIN
+    WHILE low < high LOOP
+        middle := low + (high - low + 1) / 2;
+        IF (SELECT extract(epoch FROM stored_at) * 1000 >= millis FROM muster.log
+            WHERE position <= middle ORDER BY position DESC LIMIT 1) THEN
+            high := middle - 1;
+        ELSE
+            low := middle;
+        END IF;
+    END LOOP;
+    RETURN low;
+END $$;
+
+-- Keeps the entries for erasures, and the last row, so that the log's last position and mark never go back.
+CREATE OR REPLACE FUNCTION muster.sweep_log(max_entries int) RETURNS void
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off SET jit = off
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
+DECLARE
+    swept_to bigint;
+    last_position bigint := (SELECT position FROM muster.log ORDER BY position DESC LIMIT 1);
+    batch muster.log;
+    kept record;
+BEGIN
+    SELECT position INTO swept_to FROM muster.log_cursor WHERE name = 'sweep' FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+        RETURN;
+    END IF;
+    FOR batch IN SELECT * FROM muster.log WHERE position > swept_to AND position < last_position
+            ORDER BY position LIMIT max_entries LOOP
+        SELECT array_agg(u.key) AS keys, array_agg(u.nr) AS nrs, array_agg(u.slice) AS slices INTO kept
+        FROM unnest(batch.keys, batch.nrs, batch.slices) u(key, nr, slice)
+        WHERE u.nr < 0 OR u.nr >= (SELECT e.last_deleted_event FROM muster.entity_with_key(u.key) e);
+        IF kept.keys IS NULL THEN
+            DELETE FROM muster.log WHERE position = batch.position;
+        ELSIF cardinality(kept.keys) < cardinality(batch.keys) THEN
+            UPDATE muster.log SET keys = kept.keys, nrs = kept.nrs, slices = kept.slices
+            WHERE position = batch.position;
+        END IF;
+        swept_to := batch.position;
+        max_entries := max_entries - cardinality(batch.keys);
+        EXIT WHEN max_entries <= 0;
+    END LOOP;
+    UPDATE muster.log_cursor SET position = CASE WHEN max_entries > 0 THEN 0 ELSE swept_to END WHERE name = 'sweep';
+END $$;
+
+-- Deletions that have more rows left than one transaction removes. The entity's rows up to removed_to are gone, and
+-- those up to its deleted_to are due. erased_to is the end of the erased generation, or 0 for a deletion after a
+-- snapshot. Any node finishes an erasure; the entity's next deletion finishes the others.
+CREATE TABLE muster.deletion (
+    key bigint PRIMARY KEY,
+    removed_to bigint NOT NULL,
+    erased_to bigint NOT NULL,
+    started_at timestamptz NOT NULL DEFAULT now());
+
+-- A bound above the last entry that is a multiple of 2^20 erases the entity. The same transaction then deletes the
+-- snapshots of both slots and announces the erasure, as an entry with the negated bound. The bound 0 only removes rows.
+CREATE OR REPLACE FUNCTION muster.delete_events(
+    writer_id bigint, write_nr bigint, entity_keys bigint[], owners bigint[], befores bigint[], tos bigint[],
+    max_rows int)
+RETURNS TABLE (item int, removed int, epoch bigint, owner bigint, last_nr bigint, deleted_to bigint)
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_sort = off SET jit = off
+SET plan_cache_mode = force_generic_plan SET lock_timeout = '100ms' AS $$
+DECLARE
+    held muster.entity;
+    unfinished muster.deletion;
+    is_erasure boolean;
+    low bigint;
+    high bigint;
+    type_end int;
+BEGIN
+    PERFORM muster.count_write(writer_id, write_nr);
+    FOR i IN 1 .. cardinality(entity_keys) LOOP
+        is_erasure := tos[i] > 0 AND tos[i] % 1048576 = 0;
+        IF is_erasure THEN
+            -- Unlike the weaker lock, this one excludes a transaction that is saving a snapshot.
+            SELECT * INTO held FROM muster.entity e
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(entity_keys[i]) f) FOR UPDATE SKIP LOCKED;
+        ELSE
+            SELECT * INTO held FROM muster.entity e
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(entity_keys[i]) f)
+            FOR NO KEY UPDATE SKIP LOCKED;
+        END IF;
+        IF NOT FOUND THEN
+            CONTINUE WHEN EXISTS (SELECT FROM muster.entity_with_key(entity_keys[i]));
+        END IF;
+        SELECT * INTO unfinished FROM muster.deletion d WHERE d.key = held.key;
+        -- Starting above the rows that are gone avoids their dead versions, which an old snapshot keeps in the index.
+        low := coalesce(unfinished.removed_to, CASE WHEN is_erasure OR tos[i] = 0 THEN 0 ELSE held.deleted_to END);
+        high := held.deleted_to;
+        IF held.owner = owners[i] AND held.last_nr >= befores[i] AND tos[i] > held.deleted_to THEN
+            high := tos[i];
+            is_erasure := is_erasure AND high > held.last_nr;
+            UPDATE muster.entity e
+            SET deleted_to = high,
+                last_nr = greatest(e.last_nr, high),
+                last_deleted_event = coalesce(
+                    (SELECT v.nr FROM muster.event v
+                     WHERE v.key = held.key AND v.nr > held.deleted_to AND v.nr <= high AND v.is_event
+                     ORDER BY v.nr DESC LIMIT 1),
+                    e.last_deleted_event)
+            WHERE e.ctid = (SELECT f.location FROM muster.entity_with_key(held.key) f);
+        ELSE
+            is_erasure := false;
+        END IF;
+        IF is_erasure THEN
+            low := 0;
+            DELETE FROM muster.snapshot s WHERE s.id = held.id AND s.nr < high;
+            type_end := position('|'::bytea IN held.id);
+            IF type_end > 0 THEN
+                DELETE FROM muster.snapshot s
+                WHERE s.id = overlay(held.id PLACING '#2'::bytea FROM type_end FOR 0) AND s.nr < high;
+            END IF;
+            IF held.type IS NOT NULL THEN
+                INSERT INTO muster.pending (type, keys, nrs, slices)
+                VALUES (held.type, ARRAY[held.key], ARRAY[-high], ARRAY[held.slice]);
+                INSERT INTO muster.announced_erasure VALUES (held.key, high)
+                ON CONFLICT (key) DO UPDATE SET erased_to = excluded.erased_to;
+            END IF;
+        END IF;
+        WITH gone AS (
+            DELETE FROM muster.event WHERE ctid = ANY (ARRAY(
+                SELECT v.ctid FROM muster.event v WHERE v.key = held.key AND v.nr > low AND v.nr <= high
+                ORDER BY v.nr LIMIT max_rows))
+            RETURNING nr)
+        SELECT count(*), max(gone.nr) INTO removed, low FROM gone;
+        IF removed = max_rows THEN
+            INSERT INTO muster.deletion AS d (key, removed_to, erased_to)
+            VALUES (held.key, low, CASE WHEN is_erasure THEN high ELSE 0 END)
+            ON CONFLICT (key) DO UPDATE
+            SET removed_to = excluded.removed_to, erased_to = greatest(d.erased_to, excluded.erased_to),
+                started_at = CASE WHEN d.erased_to = 0 THEN excluded.started_at ELSE d.started_at END;
+        ELSIF unfinished.key IS NOT NULL THEN
+            DELETE FROM muster.deletion d WHERE d.key = held.key;
+        END IF;
+        item := i;
+        epoch := held.epoch;
+        owner := held.owner;
+        last_nr := held.last_nr;
+        deleted_to := held.deleted_to;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Drops a snapshot of an erased generation instead of saving it. The lock on the entity does not delay its writes.
+CREATE OR REPLACE FUNCTION muster.change_snapshots(
+    writer_id bigint, write_nr bigint, ids bytea[], min_nrs bigint[], max_nrs bigint[], min_millis bigint[],
+    max_millis bigint[], bodies bytea[]) RETURNS void
+LANGUAGE plpgsql SET enable_seqscan = off SET jit = off SET plan_cache_mode = force_generic_plan
+SET lock_timeout = '100ms' AS $$
+DECLARE
+    journal_id bytea;
+    type_end int;
+BEGIN
+    PERFORM muster.count_write(writer_id, write_nr);
+    FOR i IN 1 .. cardinality(ids) LOOP
+        IF bodies[i] = '' THEN
+            DELETE FROM muster.snapshot WHERE id = ids[i] AND nr BETWEEN min_nrs[i] AND max_nrs[i]
+                AND stored_millis BETWEEN min_millis[i] AND max_millis[i];
+            CONTINUE;
+        END IF;
+        journal_id := ids[i];
+        type_end := position('|'::bytea IN journal_id);
+        IF type_end > 2 AND substring(journal_id FROM type_end - 2 FOR 2) = '#2' THEN
+            journal_id := overlay(journal_id PLACING ''::bytea FROM type_end - 2 FOR 2);
+        END IF;
+        -- Scans as entity_with_id does. Selecting by ctid could miss a row that is being updated.
+        PERFORM FROM muster.entity WHERE id >= journal_id AND id <= journal_id ORDER BY id DESC LIMIT 1 FOR KEY SHARE;
+        -- A second statement sees an erasure that committed while the first one waited.
+        CONTINUE WHEN min_nrs[i] < (SELECT deleted_to - deleted_to % 1048576 FROM muster.entity_with_id(journal_id));
+        INSERT INTO muster.snapshot VALUES (ids[i], min_nrs[i], min_millis[i], bodies[i])
+        ON CONFLICT (id, nr) DO UPDATE SET stored_millis = excluded.stored_millis, body = excluded.body;
+    END LOOP;
+END $$;
+
+$changes$;
+
+-- Whoever runs this script, new objects get the owner and the privileges of the existing ones. The nodes' role needs
+-- them at once, because the replaced functions use the new objects.
+FOR target IN
+        SELECT CASE c.relkind WHEN 'S' THEN 'SEQUENCE ' ELSE 'TABLE ' END || c.oid::regclass AS name,
+            c.relkind = 'S' AS is_sequence, model.relowner AS owner,
+            coalesce(model.relacl, acldefault('r', model.relowner)) AS acl
+        FROM pg_class c, pg_class model
+        WHERE c.relnamespace = this_schema AND c.relkind IN ('r', 'S') AND c.oid <> ALL (former_relations)
+            AND model.oid = 'muster.entity'::regclass
+        UNION ALL
+        SELECT 'FUNCTION ' || p.oid::regprocedure, false, model.proowner,
+            coalesce(model.proacl, acldefault('f', model.proowner))
+        FROM pg_proc p, pg_proc model
+        WHERE p.pronamespace = this_schema AND p.oid <> ALL (former_functions)
+            AND model.oid = 'muster.load_states(bytea[], bigint)'::regprocedure
+        ORDER BY is_sequence LOOP
+    EXECUTE format('ALTER %s OWNER TO %s', target.name, target.owner::regrole);
+    EXECUTE format('REVOKE ALL ON %s FROM PUBLIC', target.name);
+    FOR privilege IN SELECT * FROM aclexplode(target.acl) WHERE NOT target.is_sequence OR privilege_type = 'INSERT' LOOP
+        EXECUTE format('GRANT %s ON %s TO %s %s',
+            CASE WHEN target.is_sequence THEN 'USAGE' ELSE privilege.privilege_type END, target.name,
+            CASE privilege.grantee WHEN 0 THEN 'PUBLIC' ELSE privilege.grantee::regrole::text END,
+            CASE WHEN privilege.is_grantable THEN 'WITH GRANT OPTION' END);
+    END LOOP;
+END LOOP;
+
+-- ANALYZE copies whole bodies into the planner's statistics, where they would outlive an erasure.
+ALTER TABLE muster.event ALTER body SET STATISTICS 0;
+ALTER TABLE muster.snapshot ALTER body SET STATISTICS 0;
+ALTER TABLE muster.state ALTER body SET STATISTICS 0;
+
+-- The statistics that exist would now stay forever. Setting a column's type is the only way for an owner to drop them.
+-- The type is the same, so no row is read, but the column's storage options are reset.
+FOR target IN
+        SELECT c.oid::regclass AS name,
+            CASE a.attstorage WHEN 'p' THEN 'PLAIN' WHEN 'e' THEN 'EXTERNAL' WHEN 'm' THEN 'MAIN' ELSE 'EXTENDED' END
+                AS storage,
+            CASE a.attcompression WHEN 'p' THEN 'pglz' WHEN 'l' THEN 'lz4' ELSE 'DEFAULT' END AS compression
+        FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+        JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'body'
+        WHERE n.oid = this_schema AND c.relname IN ('event', 'snapshot', 'state') AND (
+            EXISTS (SELECT FROM pg_stats s
+                    WHERE (s.schemaname, s.tablename, s.attname) = (n.nspname, c.relname, a.attname))
+            -- An older snapshot misses an ANALYZE that has ended while this script was waiting for it.
+            OR current_setting('transaction_isolation') <> 'read committed')
+        ORDER BY c.relname LOOP
+    BEGIN
+        EXECUTE format('ALTER TABLE %s ALTER body TYPE bytea, ALTER body SET STORAGE %s, ALTER body SET COMPRESSION %s',
+            target.name, target.storage, target.compression);
+    EXCEPTION WHEN feature_not_supported THEN
+        RAISE WARNING 'pg_stats keeps samples of %.body, because a view or another object depends on that column. '
+            'Have a superuser run: DELETE FROM pg_statistic WHERE starelid = %::regclass',
+            target.name, quote_literal(target.name);
+    END;
+END LOOP;
+
+PERFORM set_config('lock_timeout', former_lock_timeout, true);
+END $upgrade$;
