@@ -93,6 +93,15 @@ public abstract class ErasureContract {
     }
 
     @Test
+    void ends_the_generation_of_a_journal_without_entries() {
+        entity.erase();
+
+        assertThat(entity.lastSequenceNr()).isEqualTo(SPAN);
+        assertThat(store.journalOf(entity.id()).acquireFence(1).join()).isEqualTo(SPAN);
+        assertThat(entries(entity)).isEmpty();
+    }
+
+    @Test
     void erases_a_patch_log_like_any_other_journal() {
         StoreWriter patches = new StoreWriter(store, "$patches|" + entity.id());
         patches.write(3);

@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.reading.JournalGenerations;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.Erasures;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -22,24 +23,32 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
         SELECT (SELECT e.id FROM muster.entity e WHERE e.key = d.key), d.erased_to, extract(epoch FROM d.started_at) * 1000
         FROM muster.deletion d WHERE d.erased_to > 0 ORDER BY d.started_at LIMIT ?""";
 
-    /** Returns the entities that have leftovers, and always the last one examined. */
+    /**
+     * Returns the entities that have leftovers, and always the last one examined. A snapshot counts only if Muster's
+     * serializer has written it, because other persistent actors may end a deletion at any number.
+     */
     private static final String SELECT_LEFTOVERS = """
         WITH examined AS MATERIALIZED (
-            SELECT e.key, e.id, e.deleted_to, CASE WHEN e.deleted_to = 0 THEN false ELSE
-                coalesce((SELECT min(v.nr) FROM muster.event v WHERE v.key = e.key) <= e.deleted_to, false)
-                OR e.deleted_to % 1048576 = 0 AND coalesce(e.deleted_to > least(
-                    (SELECT min(s.nr) FROM muster.snapshot s WHERE s.id = e.id),
-                    (SELECT min(s.nr) FROM muster.snapshot s WHERE s.id = overlay(
-                        e.id PLACING '#2'::bytea FROM nullif(position('|'::bytea IN e.id), 0) FOR 0))), false)
-                END AS has_leftovers
+            SELECT e.key, e.id, e.deleted_to,
+                e.deleted_to > 0 AND coalesce((SELECT min(v.nr) FROM muster.event v WHERE v.key = e.key) <= e.deleted_to, false)
+                    AS has_entries,
+                e.deleted_to > 0 AND e.deleted_to %% 1048576 = 0 AND coalesce((
+                    SELECT true FROM muster.snapshot s
+                    WHERE s.id IN (e.id, overlay(e.id PLACING '#2'::bytea FROM nullif(position('|'::bytea IN e.id), 0) FOR 0))
+                        AND s.nr < e.deleted_to AND substring(s.body FROM 6 FOR 4) = int4send(%d) LIMIT 1), false)
+                    AS has_snapshots
             FROM (SELECT key, id, deleted_to FROM muster.entity WHERE key > ? ORDER BY key LIMIT ?) e)
-        SELECT key, id, deleted_to, has_leftovers FROM examined
-        WHERE has_leftovers OR key = (SELECT max(key) FROM examined) ORDER BY key""";
+        SELECT key, id, deleted_to, has_entries, has_snapshots FROM examined
+        WHERE has_entries OR has_snapshots OR key = (SELECT max(key) FROM examined) ORDER BY key""".formatted(BookkeepingEntries.SERIALIZER_ID);
 
     /** The most entities that one step of a sweep cleans, so that it stays short if many have leftovers. */
     private static final int MAX_CLEANED_PER_STEP = 50;
 
-    private record Examined(long key, String persistenceId, long deletedTo, boolean hasLeftovers) {}
+    private record Examined(long key, String persistenceId, long deletedTo, boolean hasEntries, boolean hasSnapshots) {
+        boolean hasLeftovers() {
+            return hasEntries || hasSnapshots;
+        }
+    }
 
     @Override
     public CompletableFuture<List<Unfinished>> listUnfinished(int limit) {
@@ -82,7 +91,8 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
                                             row.getLong(1),
                                             new String(row.getBytes(2), StandardCharsets.UTF_8),
                                             row.getLong(3),
-                                            row.getBoolean(4))));
+                                            row.getBoolean(4),
+                                            row.getBoolean(5))));
                 })
                 .thenCompose(found -> clean(found.subList(0, Math.min(found.size(), MAX_CLEANED_PER_STEP))));
     }
@@ -120,7 +130,7 @@ record PostgresqlErasures(StoreContext context) implements Erasures {
     }
 
     private CompletableFuture<?> removeLeftovers(Examined entity) {
-        CompletableFuture<?> snapshots = JournalGenerations.isGenerationEnd(entity.deletedTo())
+        CompletableFuture<?> snapshots = entity.hasSnapshots()
                 ? removeSnapshots(entity.persistenceId(), entity.deletedTo())
                 : CompletableFuture.completedFuture(true);
         return snapshots.thenCompose(removed -> removeMarkedEntries(entity.persistenceId(), entity.key()));

@@ -129,19 +129,35 @@ final class EventTable {
     /**
      * Makes an entity's future events continue after a higher sequence number, by giving its last event that number.
      * The same transaction must delete that event. The event keeps its position in the event log, so a reader that has
-     * passed it sees no change. Does nothing for an entity that has never had an event.
-     *
-     * @return whether the number has changed
+     * passed it sees no change. If an entity has never had an event, only an erasure has an effect: it gets a silent
+     * tombstone.
      */
-    static boolean advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
+    static void advanceSequenceNr(JournalConnection db, String persistenceId, EventFence heldFence, long sequenceNr)
             throws SQLException {
         ChainTail tail = checkFenceAndLocateLastEvent(db, persistenceId, heldFence);
-        if (tail.sequenceNr() == 0 || tail.sequenceNr() >= sequenceNr) {
-            return false;
+        if (tail.sequenceNr() >= sequenceNr) {
+            return;
         }
-        db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, tail.ordinal());
-        db.update("UPDATE entity SET last_sequence_nr = ? WHERE entity = ?", sequenceNr, tail.entity());
-        return true;
+        long ordinal = tail.ordinal();
+        if (tail.sequenceNr() > 0) {
+            db.update("UPDATE event SET sequence_nr = ? WHERE ordinal = ?", sequenceNr, ordinal);
+        } else if (JournalGenerations.isGenerationEnd(sequenceNr)) {
+            ordinal = db.nextOrdinal();
+            db.update(
+                    "INSERT INTO event (ordinal, previous, entity, sequence_nr, timestamp, writer_uuid, adapter_manifest) VALUES (?, 0, ?, ?, ?, '', ?)",
+                    ordinal,
+                    tail.entity(),
+                    sequenceNr,
+                    System.currentTimeMillis(),
+                    Tombstones.SILENT);
+        } else {
+            return;
+        }
+        db.update(
+                "UPDATE entity SET last_ordinal = ?, last_sequence_nr = ? WHERE entity = ?",
+                ordinal,
+                sequenceNr,
+                tail.entity());
     }
 
     /** Returns whether a deletion up to a sequence number erases the entity, after checking the writer's fence. */

@@ -45,9 +45,7 @@ final class SqliteErasures implements Erasures {
             JournalConnection db, String persistenceId, EventFence held, long endSequenceNr, DeletionPlan plan)
             throws SQLException {
         SqliteSnapshots.deleteBelow(db, persistenceId, endSequenceNr);
-        if (!EventTable.advanceSequenceNr(db, persistenceId, held, endSequenceNr)) {
-            return true; // The journal has never had an entry, so its first generation continues.
-        }
+        EventTable.advanceSequenceNr(db, persistenceId, held, endSequenceNr);
         // A write may have committed since the plan was made.
         boolean isPlanCurrent = EventTable.findLastOrdinalUpTo(db, persistenceId, endSequenceNr) == plan.lastEntry();
         boolean isDone = EventTable.removeBatchAndCheckIfDone(

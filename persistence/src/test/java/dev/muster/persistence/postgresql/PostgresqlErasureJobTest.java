@@ -101,9 +101,11 @@ class PostgresqlErasureJobTest {
         withEventsAndSnapshots("A|events", 1200);
         withEventsAndSnapshots("A|snapshot", 2);
         withEventsAndSnapshots("A|live", 2);
+        sql(url, "UPDATE muster.snapshot SET body = overlay(body PLACING int4send(1771001) FROM 6)");
+        get(withEventsAndSnapshots("Actor|1", 2).deleteTo(2));
         sql(
                 url,
-                "UPDATE muster.entity SET deleted_to = 1048576, last_nr = 1048576 WHERE id IN ('A|events', 'A|snapshot')");
+                "UPDATE muster.entity SET deleted_to = 1048576, last_nr = 1048576 WHERE id IN ('A|events', 'A|snapshot', 'Actor|1')");
         sql(
                 url,
                 "DELETE FROM muster.event WHERE key = (SELECT key FROM muster.entity WHERE id = 'A|snapshot'); DELETE FROM muster.snapshot WHERE id = 'A|snapshot'");
@@ -118,7 +120,7 @@ class PostgresqlErasureJobTest {
 
         assertThat(cleaned).isEqualTo(2);
         assertThat(sql(url, "SELECT count(*) FROM muster.event")).isEqualTo(2);
-        assertThat(sql(url, "SELECT count(*) FROM muster.snapshot")).isEqualTo(2);
+        assertThat(sql(url, "SELECT count(*) FROM muster.snapshot")).isEqualTo(4);
         assertThat(node.replay("A|live")).hasSize(2);
     }
 
