@@ -117,6 +117,27 @@ class CallOnlyClusterTest {
         }
     }
 
+    /** Writes as soon as its timers run. */
+    static final class Egg extends DurableEntity<Egg, Boolean> {
+        record Erase() implements Request<Egg, Void> {}
+
+        record Hatch() implements Request<Egg, Void> {}
+
+        record IsHatched() implements Request<Egg, Boolean> {}
+
+        Egg() {
+            super(false);
+            on(Erase.class, erase -> forget().thenDone());
+            on(Hatch.class, hatch -> save(true).thenDone());
+            on(IsHatched.class, query -> reply(state()));
+        }
+
+        @Override
+        protected void onActivate() {
+            timers().after("hatch", Duration.ZERO, new Hatch());
+        }
+    }
+
     static final class Daemon extends Entity<Daemon> {
         record Ping() implements Request<Daemon, String> {}
 
@@ -368,6 +389,27 @@ class CallOnlyClusterTest {
         start(joining(caller).host("localhost").data(data).entity(Alarm.class, () -> new Alarm(rung)));
 
         awaitTrue(() -> rung.contains("a"));
+    }
+
+    @Test
+    void a_query_through_the_api_of_a_call_only_member_does_not_revive_an_erased_entity() {
+        Node host = start(named().data(data).entity(Egg.class, Egg::new, PATIENT));
+        Node caller = start(joining(host)
+                .calls(Egg.class, Egg::new, PATIENT)
+                .api(api -> api.exposeQueries(Egg.class, Egg.IsHatched.class)));
+        caller.entity(Egg.class, "e").await(new Egg.Hatch());
+        caller.entity(Egg.class, "e").await(new Egg.Erase());
+        Caller client = Caller.of(InetAddress.getLoopbackAddress(), Map.of());
+        ApiRequest query = new ApiRequest("POST", "/entities/Egg/e/IsHatched", "", client, new byte[0]);
+
+        await().during(Duration.ofSeconds(1)).atMost(TIMEOUT).untilAsserted(() -> {
+            ApiResponse response = caller.apiHandler()
+                    .orElseThrow()
+                    .handle(query)
+                    .toCompletableFuture()
+                    .join();
+            assertThat(response.body()).asString(StandardCharsets.UTF_8).isEqualToIgnoringWhitespace("false");
+        });
     }
 
     private Node.Builder named() {

@@ -360,6 +360,8 @@ public abstract class Entity<E extends Entity<E>> {
      * Called when the entity is activated, after its stored state has been recovered and before its first request.
      * Override it to restart timers and pipes from the state. It runs on the entity's thread, like a handler. The
      * default does nothing.
+     *
+     * <p>If the entity has been erased and is only being watched or queried, its timers are held until it is revived.
      */
     protected void onActivate() {}
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An erased entity answers declared queries without being activated. */
+/** An erased entity answers declared queries without being revived. */
 @Tag("real-time")
 class DormantEntityTest {
     private static ProgrammableNode node;
@@ -32,12 +32,13 @@ class DormantEntityTest {
     }
 
     @Test
-    void a_query_gets_the_initial_state() {
+    void queries_get_the_initial_state_after_one_on_activate() {
         writeAndErase("dormant-read");
 
         assertThat(node.notes("dormant-read")).isEmpty();
+        assertThat(node.notes("dormant-read")).isEmpty();
 
-        assertThat(Programmable.ACTIVATIONS).containsOnlyOnce("dormant-read");
+        assertThat(Programmable.ACTIVATIONS).filteredOn("dormant-read"::equals).hasSize(2);
     }
 
     @Test

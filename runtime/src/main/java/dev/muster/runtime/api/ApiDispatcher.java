@@ -241,8 +241,13 @@ public final class ApiDispatcher implements AutoCloseable {
             return parent -> call(
                     operation, target.id(), encoder, () -> idempotency.send(receiver, request, sent, timeout, parent));
         }
-        return parent ->
-                call(operation, target.id(), encoder, () -> OutsideCalls.ask(receiver, request, timeout, parent));
+        return parent -> call(
+                operation,
+                target.id(),
+                encoder,
+                () -> operation.isWatchable()
+                        ? OutsideCalls.query(receiver, request, timeout, parent)
+                        : OutsideCalls.ask(receiver, request, timeout, parent));
     }
 
     /** Sends an ask if there is room for its response, and converts the reply. */

@@ -170,12 +170,12 @@ class ApiCallsTest {
     }
 
     @Test
-    void a_query_does_not_activate_an_erased_entity() {
+    void a_query_of_an_erased_entity_follows_on_activate() {
         post(api, "Till/gone/Erase", "");
 
         assertThat(bodyOf(post(api, "Till/gone/Get", "")).asLong()).isZero();
 
-        assertThat(Till.ACTIVATIONS).containsOnlyOnce("gone");
+        assertThat(Till.ACTIVATIONS).filteredOn("gone"::equals).hasSize(2);
     }
 
     @Test

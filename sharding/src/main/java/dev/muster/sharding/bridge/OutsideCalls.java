@@ -47,6 +47,12 @@ public final class OutsideCalls {
         return targetOf(entity).askFromOutside(request, timeout, null, parent);
     }
 
+    /** Like {@link #ask}, for a read that is not meant to revive an erased entity, whichever node owns that. */
+    public static <E extends Entity<E>, R> CompletionStage<R> query(
+            EntityRef<E> entity, Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
+        return targetOf(entity).queryFromOutside(query, timeout, parent);
+    }
+
     /**
      * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content,
      * the stage fails with the reason {@code KEY_REUSED}.

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 
 /**
  * The wake-up schedules, or the lists of remembered entities, of all shards of one type, as they were read from the
- * store. An entry is an entity id with its wake-up time, which is 0 for a remembered entity.
+ * store. An entry is an entity id with its wake-up time, which is 0 or {@link #MARKED} for a remembered entity.
  *
  * <p>{@link #redistribute} first adds every entry to the list of its new shard, and only then removes entries from the
  * other lists. The union of all lists is thus the same after every write, and it is the only input. A run can therefore
@@ -31,6 +31,9 @@ import java.util.stream.IntStream;
 final class ShardLists {
     /** The stored formats cannot be read back with more entries in one list. */
     private static final int MAX_ENTRIES = 10_000_000;
+
+    /** The entry of a remembered entity that may be erased. It is less than 0, so that it wins a merge. */
+    private static final long MARKED = -1;
 
     private final StoreScanner scanner;
     private final Kind kind;
@@ -70,7 +73,8 @@ final class ShardLists {
         if (kind == Kind.WAKEUP_SCHEDULES) {
             entries.putAll(scanner.readWakeupSchedule(type, shard));
         } else {
-            scanner.readRememberedEntities(type, shard).forEach(id -> entries.put(id, 0L));
+            StoreScanner.RememberedList list = scanner.readRememberedEntities(type, shard);
+            list.ids().forEach(id -> entries.put(id, list.markedIds().contains(id) ? MARKED : 0));
         }
         stored.put(shard, new StoredList(highestSequenceNr, entries));
     }
@@ -174,7 +178,9 @@ final class ShardLists {
 
     private Envelope toPayload(Map<String, Long> entries) {
         if (kind == Kind.REMEMBERED_ENTITIES) {
-            return new RememberedEntities(type, List.copyOf(entries.keySet()), List.of());
+            Set<String> marked = new TreeSet<>(entries.keySet());
+            marked.removeIf(id -> !Long.valueOf(MARKED).equals(entries.get(id)));
+            return RememberedEntities.adding(type, entries.keySet(), marked);
         }
         return new WakeupEntries(
                 type,

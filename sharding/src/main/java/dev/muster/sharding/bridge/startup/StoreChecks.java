@@ -383,7 +383,10 @@ public final class StoreChecks {
                         shard -> scanner.readWakeupSchedule(type, shard).keySet());
             }
             if (rememberedTypes.contains(type)) {
-                evidence.collectSamples(scanner, shardsToScan, shard -> scanner.readRememberedEntities(type, shard));
+                evidence.collectSamples(
+                        scanner,
+                        shardsToScan,
+                        shard -> scanner.readRememberedEntities(type, shard).ids());
             }
         }
         if (evidence.isConsistentWith(shards)) {

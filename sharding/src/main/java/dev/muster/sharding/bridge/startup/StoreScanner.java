@@ -69,14 +69,15 @@ final class StoreScanner {
         return wakeups;
     }
 
-    Set<String> readRememberedEntities(String type, int shard) {
-        Set<String> ids = new TreeSet<>();
+    /** A shard's remembered entities, and those of them that are marked as about to be erased. */
+    record RememberedList(Set<String> ids, Set<String> markedIds) {}
+
+    RememberedList readRememberedEntities(String type, int shard) {
+        RememberedList list = new RememberedList(new TreeSet<>(), new TreeSet<>());
         for (Object stored : readSnapshotAndEvents(RememberedEntitiesActor.persistenceId(type, shard), false)) {
-            RememberedEntities change = (RememberedEntities) stored;
-            ids.addAll(change.added());
-            change.removed().forEach(ids::remove);
+            ((RememberedEntities) stored).applyTo(list.ids(), list.markedIds());
         }
-        return ids;
+        return list;
     }
 
     /**

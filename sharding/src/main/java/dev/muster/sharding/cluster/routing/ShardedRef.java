@@ -94,7 +94,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(request, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
+        return ask(request, false, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
     }
 
     @Override
@@ -110,10 +110,21 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                     timeout == null ? once.defaultTimeout() : timeout,
                     gateway.observer().startAsk(id, request.getClass(), parent));
         }
+        return askWithoutKey(request, false, timeout, parent);
+    }
+
+    @Override
+    public <R> CompletionStage<R> queryFromOutside(
+            Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
+        return askWithoutKey(query, true, timeout, parent);
+    }
+
+    private <R> CompletionStage<R> askWithoutKey(
+            Request<E, R> request, boolean isQuery, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(request, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
+        return ask(request, isQuery, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
     }
 
     @Override
@@ -226,7 +237,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             String trace,
             @Nullable Consumer<RequestDelivery> send) {
         long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
-        return ask(request, timeout, (int) Math.max(0, laterMillis), key, trace, null, send);
+        return ask(request, false, timeout, (int) Math.max(0, laterMillis), key, trace, null, send);
     }
 
     private static void requireValidTimeout(Duration timeout) {
@@ -245,6 +256,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     private <R> CompletionStage<R> ask(
             Request<E, R> request,
+            boolean isQuery,
             Duration timeout,
             int laterAttemptsMillis,
             @Nullable DeliveryKey key,
@@ -266,7 +278,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
-        RequestDelivery delivery = content.withReplyTo(pending);
+        RequestDelivery delivery = (isQuery ? content.asQuery() : content).withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
                 send.accept(delivery);

@@ -50,6 +50,7 @@ public final class StreamItemCodec {
     private static final int LEAVING = 12;
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
+    private static final int QUERY_FLAG = 1;
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
@@ -174,7 +175,7 @@ public final class StreamItemCodec {
 
     /**
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
-     * attempts. Earlier releases skip the fields they do not know.
+     * attempts. An ask without a key has the query flag in place of the last two. Earlier releases skip the fields they do not know.
      */
     private static void writeOptionalFields(
             RequestDelivery delivery, BooleanSupplier acceptsEmptyFingerprint, FrameWriter out) {
@@ -183,6 +184,9 @@ public final class StreamItemCodec {
             writeTrace(delivery, out);
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
+            if (delivery.key() == null && delivery.isQuery()) {
+                out.writeVarint(QUERY_FLAG);
+            }
             RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
             if (fingerprint != null
                     || (delivery.key() instanceof IdempotencyKey && acceptsEmptyFingerprint.getAsBoolean())) {
@@ -351,10 +355,15 @@ public final class StreamItemCodec {
         if (key instanceof IdempotencyKey) {
             callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
         }
+        boolean isQuery = key == null && in.hasMoreInSection(end) && (in.readVarint() & QUERY_FLAG) != 0;
         in.endSection(end);
         RequestDelivery delivery = new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace);
         handler.onRequest(
-                shard, epoch, delivery, correlationId, new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
+                shard,
+                epoch,
+                isQuery ? delivery.asQuery() : delivery,
+                correlationId,
+                new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }
 
     private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end) {

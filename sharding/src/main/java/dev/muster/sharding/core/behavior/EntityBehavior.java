@@ -253,17 +253,9 @@ public final class EntityBehavior {
         return problem == null ? last : rejectQuery(request, problem);
     }
 
-    /** Returns whether a handler's outputs write, send a message or start a timer or a pipe, and forgets its pipes if so. */
-    public boolean dropIfEffectful(List<BehaviorOutput> outputs) {
-        if (pendingWrite != null) {
-            discardPendingWrite();
-            return true;
-        }
-        boolean hasEffects = outputs.size() > 1 && !(outputs.get(outputs.size() - 1) instanceof BehaviorOutput.Fail);
-        if (hasEffects) {
-            pendingPipes -= PendingWrite.countPipes(outputs);
-        }
-        return hasEffects;
+    /** Returns whether the last handler has asked for a write or an erasure that has not ended yet. */
+    public boolean hasPendingWrite() {
+        return pendingWrite != null;
     }
 
     /** Returns the rejection of a request that is not fit to be watched. */

@@ -17,6 +17,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -193,8 +194,8 @@ public final class Activation extends EntityMailbox {
     private void drainQueue() {
         for (InputQueue queue = queueIfPresent(); queue != null && continuesDuringHandOff(); queue = queueIfPresent()) {
             updateCharge();
-            // The backlog of a dormant entity holds only the request that has erased it, which polling releases.
-            RequestDelivery unblocked = isActive() || lifecycle().phase() == Phase.DORMANT ? queue.pollBacklog() : null;
+            // The backlog of a dormant entity holds only reads, because any other request would have revived it.
+            RequestDelivery unblocked = isActive() || isDormant() ? queue.pollBacklog() : null;
             Object stashed = unblocked == null ? queue.stash().poll() : null;
             if (unblocked != null) {
                 ThreadProgress.beginInput(this);
@@ -264,8 +265,11 @@ public final class Activation extends EntityMailbox {
             case BECOME_DORMANT -> {
                 requireInstance().endObservation(SUCCESS, null);
                 becomeEvictable();
+                unblockQueue();
             }
             case RUN_ON_ACTIVATE -> runOnActivate();
+            case PREPARE_FOR_QUERIES -> prepareForQueries((RequestDelivery) Objects.requireNonNull(subject));
+            case END_DORMANCY -> endDormancy();
             case FAIL_START -> failStart(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
@@ -365,18 +369,64 @@ public final class Activation extends EntityMailbox {
     }
 
     private void handle(Object message) {
+        if (isDormant() && message instanceof RequestDelivery read && !tryPrepareFor(read)) {
+            return;
+        }
         host.dispatcher().dispatch(requireInstance(), message);
+        if (requireInstance().isAwaitingRevival()) {
+            perform(lifecycle().revive(conditions));
+            return;
+        }
         // A watched entity would otherwise never back off.
         boolean isPoll = isOnFailureStreak && Inputs.classOf(message) instanceof Input.Poll;
         perform(lifecycle().onInputHandled(), isPoll ? Input.Poll.POLL : null);
     }
 
     private void serveRead(Object message) {
-        if (host.dispatcher().tryRead(requireInstance(), message)) {
-            finishInput(Inputs.classOf(message) instanceof Input.Poll);
+        if (!(message instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey)) {
+            handleInOrder(message);
+        } else if (refuseIfWithoutLease(delivery) || host.dispatcher().tryAnswerLateCopy(requireInstance(), delivery)) {
+            finishInput(false);
         } else {
-            getOrCreateQueue().stash().putBack((RequestDelivery) message);
+            getOrCreateQueue().stash().putBack(delivery);
             perform(lifecycle().revive(conditions));
+        }
+    }
+
+    /** Runs {@code onActivate} before a dormant entity's first query. Returns false if the read has been refused. */
+    private boolean tryPrepareFor(RequestDelivery read) {
+        if (!Inputs.runsQueryHandler(read)) {
+            return true;
+        }
+        if (refuseIfWithoutLease(read)) {
+            return false;
+        }
+        perform(lifecycle().beforeDormantQuery(), read);
+        return isDormant();
+    }
+
+    private boolean refuseIfWithoutLease(RequestDelivery delivery) {
+        boolean isRefused = !hasLease();
+        if (isRefused) {
+            rejector().rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+        }
+        return isRefused;
+    }
+
+    private void prepareForQueries(RequestDelivery query) {
+        requireInstance().holdOutputs();
+        Throwable failure = requireInstance().runOnActivate();
+        if (failure != null) {
+            rejector().rejectStartFailed(query, failure);
+            failStart(failure);
+        }
+    }
+
+    private void endDormancy() {
+        boolean hasInput = requireInstance().isAwaitingRevival();
+        requireInstance().releaseOutputs();
+        if (hasInput) {
+            perform(lifecycle().onInputHandled());
         }
     }
 
@@ -480,10 +530,16 @@ public final class Activation extends EntityMailbox {
     private void runOnActivate() {
         becomeEvictable();
         Throwable failure = requireInstance().runOnActivate();
-        InputQueue queue = queueIfPresent();
         if (failure != null) {
             failStart(failure);
-        } else if (queue != null) {
+        } else {
+            unblockQueue();
+        }
+    }
+
+    private void unblockQueue() {
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
             queue.unblock();
         }
     }
@@ -604,9 +660,7 @@ public final class Activation extends EntityMailbox {
     @Override
     public boolean isEvictable() {
         EntityInstance current = instance;
-        return (isActive()
-                        || lifecycle().phase() == Phase.WRITING
-                        || lifecycle().phase() == Phase.DORMANT)
+        return (isActive() || lifecycle().phase() == Phase.WRITING || isDormant())
                 && current != null
                 && evictionEntry != null
                 && !current.hasWorkInFlight()

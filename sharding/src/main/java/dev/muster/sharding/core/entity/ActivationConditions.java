@@ -55,7 +55,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     public boolean hasQueuedCommands() {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null
-                && queue.hasWork(message -> Lifecycle.revives(Inputs.exactClassOf(message, mailbox.entities())));
+                && queue.anyMatch(message -> Lifecycle.revives(Inputs.exactClassOf(message, mailbox.entities())));
     }
 
     @Override

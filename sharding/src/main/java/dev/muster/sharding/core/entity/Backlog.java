@@ -267,6 +267,11 @@ final class Backlog {
         }
     }
 
+    /** Returns whether a waiting request, or the failed attempt of a reserved position, meets the condition. */
+    boolean anyMatch(Predicate<Object> condition) {
+        return queue.stream().anyMatch(entry -> entry != running && condition.test(entry.delivery));
+    }
+
     /** Returns the estimated size of the requests. */
     long bytes() {
         return bytes;

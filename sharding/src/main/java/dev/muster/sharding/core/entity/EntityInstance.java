@@ -25,6 +25,7 @@ import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     /** Null unless a node has polled the entity in the last few seconds. */
     private @Nullable Watchers watchers;
+
+    /** Null unless the instance has run {@code onActivate} while dormant, and has not been revived. */
+    private @Nullable HeldOutputs held;
 
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
@@ -244,21 +248,6 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         performIfLeaseValid(observation.runInScope(() -> receive(request)));
     }
 
-    /** Like {@link #handleRequest}, but returns false, and discards the outputs, if they would have an effect. */
-    boolean tryHandleQuery(RequestDelivery delivery, Object request) {
-        List<BehaviorOutput> outputs =
-                observeHandler(request.getClass(), delivery.trace(), () -> behavior.receive(request));
-        currentInput = delivery;
-        if (behavior.dropIfEffectful(outputs)) {
-            discardEffects();
-            endObservation(Result.REFUSED, null);
-            finishCurrentInput();
-            return false;
-        }
-        performIfLeaseValid(outputs);
-        return true;
-    }
-
     private List<BehaviorOutput> receive(Object request) {
         return relay != null && relay.tracker().hasCurrentInput()
                 ? behavior.receiveIdempotent(request)
@@ -382,6 +371,36 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         return null;
     }
 
+    /** Makes a dormant instance hold its timers, and any outputs that have to revive it, until {@link #releaseOutputs}. */
+    void holdOutputs() {
+        held = new HeldOutputs();
+    }
+
+    /** Returns whether the current input cannot be completed until the entity has been revived. */
+    boolean isAwaitingRevival() {
+        return held != null && !held.reviving.isEmpty();
+    }
+
+    void releaseOutputs() {
+        HeldOutputs released = Objects.requireNonNull(held);
+        held = null;
+        released.timers.values().forEach(timer -> timer.dispatchTo(this));
+        if (!released.reviving.isEmpty()) {
+            performIfLeaseValid(released.reviving);
+        }
+    }
+
+    /**
+     * Returns whether a handler writes, or is that of a query and does more than reply or reject. A deferred reply may
+     * depend on a held timer, except in a process, which has none before it is started.
+     */
+    private boolean revives(List<BehaviorOutput> outputs) {
+        boolean mayNeedTimer = outputs.get(0) instanceof BehaviorOutput.DeferReply
+                && entities.typeContext().protocol().process() == null;
+        return behavior.hasPendingWrite()
+                || (currentInput instanceof RequestDelivery && (outputs.size() > 1 || mayNeedTimer));
+    }
+
     /** Asks the entity to finish its background work before it is passivated, and returns whether it has. */
     boolean drain() {
         return behavior.drain() && !shouldAwaitParkedPipe();
@@ -473,6 +492,13 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         }
         behavior.onStopped();
         endObservation(Result.FAILED, null);
+        if (isAwaitingRevival()) {
+            if (currentInput instanceof RequestDelivery delivery) {
+                entities.rejector().rejectStopped(delivery);
+            } else {
+                entities.counters().undeliveredRequests.increment();
+            }
+        }
         if (relay != null) {
             relay.close();
         }
@@ -584,6 +610,10 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     @Override
     public void onSchedule(BehaviorOutput.Schedule output) {
+        if (held != null) {
+            held.timers.put(output.key(), output);
+            return;
+        }
         getOrCreateTimers().start(new TimerFired(output.key(), output.request(), null), output.delay());
         if (isContinuingParkedCall()) {
             getOrCreateParked().calls().onTimerStarted(output.key());
@@ -592,11 +622,18 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     @Override
     public void onRepeat(BehaviorOutput.Repeat output) {
+        if (held != null) {
+            held.timers.put(output.key(), output);
+            return;
+        }
         getOrCreateTimers().start(new TimerFired(output.key(), output.request(), output.period()), output.period());
     }
 
     @Override
     public void onCancel(BehaviorOutput.Cancel output) {
+        if (held != null) {
+            held.timers.remove(output.key());
+        }
         if (timers != null) {
             timers.cancel(output.key());
         }
@@ -698,6 +735,10 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
             refuseWithoutLease("the handler's result was discarded");
             throw new EntityFailure(
                     mailbox.label(), new IllegalStateException("its node lost its lease while a handler was running"));
+        }
+        if (held != null && revives(outputs)) {
+            held.reviving = outputs;
+            return;
         }
         isHandlingStoredWork = currentInput instanceof RequestDelivery delivery
                 ? !delivery.isFromCaller()

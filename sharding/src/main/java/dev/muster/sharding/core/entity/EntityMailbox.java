@@ -76,6 +76,10 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
         return lifecycle.phase() == Phase.ACTIVE;
     }
 
+    final boolean isDormant() {
+        return lifecycle.phase() == Phase.DORMANT;
+    }
+
     final boolean isWriting() {
         return lifecycle.isWriting();
     }

@@ -4,7 +4,6 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
 import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
-import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -56,21 +55,8 @@ final class InputDispatcher {
         }
     }
 
-    /**
-     * Serves an input for a dormant entity. Returns false, and has done nothing, if it is a request that would have an
-     * effect.
-     */
-    boolean tryRead(EntityInstance instance, Object input) {
-        if (!(input instanceof RequestDelivery delivery)
-                || Inputs.classOf(input) != Input.Request.CALL
-                || !instance.hasLease()) {
-            dispatch(instance, input);
-            return true;
-        }
-        if (delivery.key() == null) {
-            Object request = admission.admit(delivery, instance);
-            return request == null || instance.tryHandleQuery(delivery, request);
-        }
+    /** Answers an outbox message for a dormant entity. Returns false, and has done nothing, if it needs a handler. */
+    boolean tryAnswerLateCopy(EntityInstance instance, RequestDelivery delivery) {
         DeliveryTracker tracker = instance.getOrCreateTracker();
         boolean isAnswered = tracker.tryAnswerWithoutHandler(
                 delivery,

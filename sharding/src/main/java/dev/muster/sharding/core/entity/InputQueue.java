@@ -100,6 +100,11 @@ final class InputQueue {
         return (backlog != null && !backlog.isFinished()) || stash.anyMatch(isWork);
     }
 
+    /** Returns whether a message in the backlog or the stash meets the condition. */
+    boolean anyMatch(Predicate<Object> condition) {
+        return (backlog != null && backlog.anyMatch(condition)) || stash.anyMatch(condition);
+    }
+
     /** Returns whether a request to erase the entity is blocked. */
     boolean isWaitingToErase() {
         return backlog != null && backlog.isWaitingToErase();

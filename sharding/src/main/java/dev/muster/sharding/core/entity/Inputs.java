@@ -20,7 +20,12 @@ final class Inputs {
 
     private static boolean isRead(RequestDelivery delivery, LocalEntities entities) {
         return delivery.key() instanceof OutboxMessageKey
-                || (delivery.key() == null && entities.isQuery(delivery.request()));
+                || (delivery.key() == null && (delivery.isQuery() || entities.isQuery(delivery.request())));
+    }
+
+    /** Returns whether a request that does not revive a dormant entity runs a handler. */
+    static boolean runsQueryHandler(RequestDelivery read) {
+        return read.key() == null || (read.key() instanceof WatchKey && !WatchKey.NO_QUERY.equals(read.request()));
     }
 
     static Input classOf(Object message) {

@@ -94,7 +94,7 @@ final class MessageRelay {
                 typeContext.retention(),
                 mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2));
         this.reminders = new ReminderSchedule(mailbox, tracker);
-        this.isRecovered = mailbox.isActive();
+        this.isRecovered = mailbox.isActive() || mailbox.isDormant();
     }
 
     DeliveryTracker tracker() {

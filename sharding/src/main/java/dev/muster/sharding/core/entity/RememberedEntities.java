@@ -19,10 +19,19 @@ public record RememberedEntities(String entityType, List<String> added, List<Str
     }
 
     /** Returns a record that adds IDs, of which some are marked. */
-    static RememberedEntities adding(String entityType, Set<String> ids, Set<String> marked) {
+    public static RememberedEntities adding(String entityType, Set<String> ids, Set<String> marked) {
         List<String> added = new ArrayList<>(marked);
         ids.stream().filter(id -> !marked.contains(id)).forEach(added::add);
         return new RememberedEntities(entityType, added, Collections.nCopies(marked.size(), ""));
+    }
+
+    /** Applies this change to the listed IDs, and to those of them that are marked. */
+    public void applyTo(Set<String> ids, Set<String> markedIds) {
+        ids.addAll(added);
+        added.forEach(markedIds::remove);
+        markedIds.addAll(marked());
+        removed.forEach(ids::remove);
+        removed.forEach(markedIds::remove);
     }
 
     List<String> marked() {

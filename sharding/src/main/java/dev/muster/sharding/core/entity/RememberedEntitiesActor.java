@@ -282,11 +282,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
     }
 
     private void recover(RememberedEntities stored) {
-        entityIds.addAll(stored.added());
-        stored.added().forEach(markedIds::remove);
-        markedIds.addAll(stored.marked());
-        stored.removed().forEach(entityIds::remove);
-        stored.removed().forEach(markedIds::remove);
+        stored.applyTo(entityIds, markedIds);
         eventsSinceSnapshot++;
     }
 }

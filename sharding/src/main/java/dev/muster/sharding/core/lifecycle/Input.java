@@ -7,7 +7,7 @@ public sealed interface Input {
         /** An ask, a tell or another entity's outbox message. */
         CALL,
         /**
-         * A call that an erased entity may be able to answer without being activated: a declared query, or an outbox
+         * A call that an erased entity may be able to answer without being revived: a declared query, or an outbox
          * message, which may be a late copy.
          */
         READ,

@@ -40,7 +40,9 @@ import org.jspecify.annotations.Nullable;
  * entity remembered.
  *
  * <p>A poll and a read probe the entity too. If it is erased, it becomes DORMANT and answers them from its initial state.
- * Any other call revives it: it continues with REGISTERING or ACTIVE, and keeps its instance.
+ * It runs {@code onActivate} only before the first query handler, is not remembered, and holds its timers. Any other call
+ * revives it, and so does a handler whose outputs need an active entity. It then continues with REGISTERING or ACTIVE, and
+ * keeps its instance and those outputs, so that no user code runs twice.
  *
  * <p>The data and the list of remembered entities cannot change in one write. The list therefore marks the entity before
  * its data is erased. After a failure or a crash, a marked entity is probed. If it is erased, it leaves the list, and
@@ -75,6 +77,9 @@ public final class Lifecycle {
     private boolean isRegisteringInstance;
 
     private boolean isDormancyCheckScheduled;
+
+    /** Whether the current instance has run {@code onActivate} while it was dormant. */
+    private boolean isPreparedForQueries;
 
     /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
     private boolean isPassivated;
@@ -169,8 +174,8 @@ public final class Lifecycle {
         if (revives(input)) {
             return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
         }
-        if (input instanceof OwnWork && input != OwnWork.WAKEUP) { // It belongs to an earlier instance.
-            return input == OwnWork.PIPE_RESULT ? List.of(Output.COUNT_AS_UNDELIVERED) : NONE;
+        if (input == OwnWork.PIPE_RESULT && !isPreparedForQueries) { // It belongs to an earlier instance.
+            return List.of(Output.COUNT_AS_UNDELIVERED);
         }
         if (input == OwnWork.WAKEUP) {
             return receiveWhileActive(input, conditions);
@@ -340,12 +345,26 @@ public final class Lifecycle {
         }
         phase = Phase.ACTIVE;
         isActivationRequested = false;
-        return List.of(Output.RUN_ON_ACTIVATE);
+        return List.of(isPreparedForQueries ? Output.END_DORMANCY : Output.RUN_ON_ACTIVATE);
     }
 
     private List<Output> becomeDormant(Conditions conditions) {
         phase = Phase.DORMANT;
         return concat(List.of(Output.BECOME_DORMANT), conditions.isRemembered() ? checkDormancyLater() : NONE);
+    }
+
+    /** Is called before a request reaches a query handler of a dormant entity. Requires a node lease. */
+    public List<Output> beforeDormantQuery() {
+        if (isPreparedForQueries) {
+            return NONE;
+        }
+        isPreparedForQueries = true;
+        return List.of(Output.PREPARE_FOR_QUERIES);
+    }
+
+    private List<Output> passivateDormant() {
+        List<Output> callback = isPreparedForQueries ? List.of(Output.RUN_ON_PASSIVATE) : NONE;
+        return concat(callback, deactivate());
     }
 
     private List<Output> checkDormancyLater() {
@@ -357,7 +376,7 @@ public final class Lifecycle {
     }
 
     public List<Output> onDormancyChecked(boolean isWatched) {
-        return isWatched ? checkDormancyLater() : deactivate();
+        return isWatched ? checkDormancyLater() : passivateDormant();
     }
 
     /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
@@ -399,7 +418,7 @@ public final class Lifecycle {
     // Working
 
     public List<Output> onInputHandled() {
-        return phase == Phase.ACTIVE ? FINISH_INPUT : NONE;
+        return phase == Phase.ACTIVE || phase == Phase.DORMANT ? FINISH_INPUT : NONE;
     }
 
     /** Is called while an output is being performed, when the instance has started a write. */
@@ -537,13 +556,13 @@ public final class Lifecycle {
         }
         pendingPassivation = null;
         if (phase == Phase.DORMANT && command == Control.PASSIVATE) {
-            return deactivate();
+            return passivateDormant();
         }
         return List.of(command == Control.EVICT ? Output.CONFIRM_EVICTION : Output.DRAIN);
     }
 
     public List<Output> onEvictionConfirmed(Conditions conditions) {
-        return phase == Phase.DORMANT ? deactivate() : beginPassivation(Control.EVICT, conditions);
+        return phase == Phase.DORMANT ? passivateDormant() : beginPassivation(Control.EVICT, conditions);
     }
 
     public List<Output> onDrainChecked(boolean hasBackgroundWork, Conditions conditions) {
@@ -588,6 +607,7 @@ public final class Lifecycle {
 
     private List<Output> closeInstance() {
         isPassivated = false;
+        isPreparedForQueries = false;
         return List.of(Output.CLOSE_INSTANCE);
     }
 

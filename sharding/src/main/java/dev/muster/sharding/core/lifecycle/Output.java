@@ -10,7 +10,10 @@ public enum Output {
 
     /** Runs its handler; then {@link Lifecycle#onInputHandled}. */
     HANDLE,
-    /** Answers it without any effect. If that is impossible, stashes it first in line; then {@link Lifecycle#revive}. */
+    /**
+     * Like {@link #HANDLE}, for a dormant entity. {@link Lifecycle#revive} follows instead if it is a new outbox message,
+     * which is stashed first in line, or if its handler's outputs have to wait for an active entity.
+     */
     SERVE_READ,
     /** Keeps it until the entity is active, dormant or backing off. */
     STASH,
@@ -45,6 +48,10 @@ public enum Output {
     BECOME_DORMANT,
     /** Then {@link Lifecycle#onStartFailed} if it throws. */
     RUN_ON_ACTIVATE,
+    /** The same for a dormant entity, whose timers are held. */
+    PREPARE_FOR_QUERIES,
+    /** Starts the held timers, and performs the outputs of the handler that has revived the entity, if any. */
+    END_DORMANCY,
     /** Logs the store's failure; then {@link Lifecycle#onStartFailed}. */
     FAIL_START,
     /** Then {@link Lifecycle#onStartFailed}, after the messages that are already in the mailbox. */

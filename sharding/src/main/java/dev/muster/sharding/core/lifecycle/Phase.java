@@ -8,9 +8,9 @@ public enum Phase {
     REGISTERING,
     /** An instance is being created and loaded. */
     RECOVERING,
-    /** The entity is erased, and an instance that has not been activated serves reads from its initial state. */
+    /** The entity is erased, and an instance serves reads from its initial state. It cannot write or run timers. */
     DORMANT,
-    /** The only phase in which inputs can have effects. */
+    /** The only phase in which inputs can start a write. */
     ACTIVE,
     WRITING,
     /** The list of remembered entities is recording that the entity is about to be erased. */

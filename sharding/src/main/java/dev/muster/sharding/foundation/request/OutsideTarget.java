@@ -28,4 +28,8 @@ public interface OutsideTarget<E extends Entity<E>> {
             @Nullable Duration timeout,
             @Nullable IdempotencyKey key,
             Tracer.@Nullable Parent parent);
+
+    /** Like {@link #askFromOutside} without a key, for a read that is not meant to revive an erased entity. */
+    <R> CompletionStage<R> queryFromOutside(
+            Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent);
 }

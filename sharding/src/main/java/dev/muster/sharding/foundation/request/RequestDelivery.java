@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key by which the entity deduplicates the request, or null
  * @param trace the request's {@link TraceContext}
  * @param payloadBytes the estimated memory of the request itself
+ * @param isQuery whether the sender has declared this ask to be a read, which does not revive an erased entity
  */
 public record RequestDelivery(
         String entityType,
@@ -24,7 +25,8 @@ public record RequestDelivery(
         ReplyTo replyTo,
         @Nullable DeliveryKey key,
         String trace,
-        int payloadBytes) {
+        int payloadBytes,
+        boolean isQuery) {
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
     /** A delivery, its queue node and a record without large components. */
@@ -35,6 +37,18 @@ public record RequestDelivery(
 
     /** The wrappers of an encoded request, and the names that are decoded with it from another node's frame. */
     private static final int ENCODED_BYTES = 192;
+
+    /** Creates a delivery that is not declared to be a read. */
+    public RequestDelivery(
+            String entityType,
+            String entityId,
+            Object request,
+            ReplyTo replyTo,
+            @Nullable DeliveryKey key,
+            String trace,
+            int payloadBytes) {
+        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, false);
+    }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
     public RequestDelivery(
@@ -68,7 +82,11 @@ public record RequestDelivery(
     }
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
-        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace, payloadBytes);
+        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace, payloadBytes, isQuery);
+    }
+
+    public RequestDelivery asQuery() {
+        return new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, true);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

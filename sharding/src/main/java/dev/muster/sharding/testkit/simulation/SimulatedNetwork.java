@@ -103,11 +103,12 @@ final class SimulatedNetwork {
         if (owner != null) {
             replyTo.markSentTo(owner.id());
         }
+        RequestDelivery sent = new RequestDelivery(
+                delivery.entityType(), delivery.entityId(), request, replyTo, delivery.key(), delivery.trace());
         Message message = new Message(
                 origin,
                 origin.node().currentParticipant(),
-                new RequestDelivery(
-                        delivery.entityType(), delivery.entityId(), request, replyTo, delivery.key(), delivery.trace()),
+                delivery.isQuery() ? sent.asQuery() : sent,
                 owner,
                 replyTo.correlationId(),
                 cluster.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(replyTo.remainingMillis()));

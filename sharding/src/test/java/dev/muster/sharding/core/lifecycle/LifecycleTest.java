@@ -300,6 +300,25 @@ class LifecycleTest {
     }
 
     @Test
+    void a_dormant_instance_runs_on_activate_once_for_its_queries_and_its_revival() {
+        becomeDormant();
+
+        assertThat(entity.queryArrives()).containsExactly(Output.PREPARE_FOR_QUERIES);
+        assertThat(entity.queryArrives()).isEmpty();
+        entity.receive(CALL);
+        assertThat(entity.storeAnswers(SUCCEEDED)).startsWith(Output.END_DORMANCY, HANDLE);
+    }
+
+    @Test
+    void a_dormant_instance_that_has_run_on_activate_runs_on_passivate() {
+        becomeDormant();
+        entity.queryArrives();
+
+        assertThat(entity.receive(Input.Control.PASSIVATE))
+                .containsExactly(Output.RUN_ON_PASSIVATE, CLOSE_INSTANCE, RELEASE_CAPACITY);
+    }
+
+    @Test
     void a_failing_query_does_not_revive_a_dormant_entity() {
         becomeDormant();
         entity.canRestart = false;

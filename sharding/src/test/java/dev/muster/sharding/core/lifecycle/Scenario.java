@@ -60,6 +60,11 @@ final class Scenario implements Conditions {
         return finishStep();
     }
 
+    List<Output> queryArrives() {
+        perform(lifecycle.beforeDormantQuery(), null);
+        return finishStep();
+    }
+
     List<Output> handlerFails(boolean wasStoredWork) {
         perform(lifecycle.onHandlerFailed(wasStoredWork), null);
         return finishStep();

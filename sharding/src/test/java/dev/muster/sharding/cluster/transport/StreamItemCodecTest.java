@@ -1,0 +1,46 @@
+package dev.muster.sharding.cluster.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StreamItemCodecTest {
+    /** Has 5 as its correlation id and as its remaining time. */
+    private static final ReplyTo CALLER = (ReplyTo) Proxy.newProxyInstance(
+            ReplyTo.class.getClassLoader(), new Class<?>[] {ReplyTo.class}, (proxy, method, arguments) -> 5L);
+
+    private static final RequestDelivery ASK = new RequestDelivery("Cart", "c", SettlementQueryKey.NO_REQUEST, CALLER);
+
+    @Test
+    void an_ask_tells_its_receiver_whether_it_is_a_query() {
+        assertThat(transmit(ASK).isQuery()).isFalse();
+        assertThat(transmit(ASK.asQuery()).isQuery()).isTrue();
+    }
+
+    @Test
+    void the_query_flag_follows_all_fields_that_earlier_releases_read() {
+        byte[] plain =
+                StreamItemCodec.write(new StreamItem.Request(1, 1, ASK), null).bytes();
+
+        byte[] query = StreamItemCodec.write(new StreamItem.Request(1, 1, ASK.asQuery()), null)
+                .bytes();
+
+        assertThat(query).startsWith(plain).hasSize(plain.length + 1);
+    }
+
+    private static RequestDelivery transmit(RequestDelivery delivery) {
+        List<RequestDelivery> received = new ArrayList<>();
+        StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(
+                StreamItemCodec.class.getClassLoader(),
+                new Class<?>[] {StreamItemCodec.Handler.class},
+                (proxy, method, arguments) -> received.add((RequestDelivery) arguments[2]));
+        StreamItemCodec.readReassembled(StreamItemCodec.write(new StreamItem.Request(1, 1, delivery), null), handler);
+        return received.get(0);
+    }
+}
