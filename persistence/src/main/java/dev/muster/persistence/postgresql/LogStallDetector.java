@@ -52,7 +52,9 @@ final class LogStallDetector {
 
     LogStallDetector(Database database) {
         this.database = database;
-        this.checksUntilStalled = Math.max(5, database.settings().timeout().toSeconds() + CHECKS_UNTIL_SUSPECTED);
+        // A frozen node's locks end by themselves, and must not make every other node unready first.
+        long timeoutSeconds = database.settings().timeout().toSeconds();
+        this.checksUntilStalled = Math.max(5, timeoutSeconds + Math.min(timeoutSeconds, 5) + CHECKS_UNTIL_SUSPECTED);
     }
 
     void start() {

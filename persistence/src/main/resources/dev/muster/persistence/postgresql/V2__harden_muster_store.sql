@@ -26,7 +26,7 @@ IF to_regprocedure('muster.schema_version()') IS NOT NULL THEN
     PERFORM set_config('lock_timeout', former_lock_timeout, true);
     RETURN;
 END IF;
-IF (SELECT to_regnamespace(quote_ident(substring(prosrc FROM '(\w+)"?\.state'))) IS DISTINCT FROM this_schema
+IF (SELECT to_regnamespace(quote_ident(substring(prosrc FROM '([[:alnum:]_]+)"?[.]state'))) IS DISTINCT FROM this_schema
     FROM pg_proc WHERE pronamespace = this_schema AND proname = 'load_states') THEN
     RAISE 'the schema % has been renamed, but its functions still use the former name', this_schema::regnamespace;
 END IF;
@@ -101,6 +101,12 @@ CREATE FUNCTION muster.writers_of(target regclass) RETURNS text[] LANGUAGE sql A
         SELECT l.virtualtransaction FROM pg_catalog.pg_locks l
         WHERE l.relation = target AND l.mode = 'RowExclusiveLock' AND l.pid IS DISTINCT FROM pg_backend_pid()
             AND l.database = (SELECT d.oid FROM pg_catalog.pg_database d WHERE d.datname = current_database()))
+$$;
+
+CREATE FUNCTION muster.may_list_writers() RETURNS boolean LANGUAGE sql STABLE AS $$
+    SELECT has_table_privilege('pg_catalog.pg_locks', 'SELECT')
+        AND has_table_privilege('pg_catalog.pg_database', 'SELECT')
+        AND has_function_privilege('pg_catalog.pg_lock_status()', 'EXECUTE')
 $$;
 
 -- The entity types whose state changes are logged. After inserting a type and committing, wait until the transactions
@@ -190,7 +196,9 @@ DECLARE
     last_batch bigint;
 BEGIN
     -- At a higher isolation level, the scan would not see what has committed since the transaction began.
+    -- A role that may not read pg_locks cannot pass a gap either, which only makes its scans longer.
     IF progress.origin IS NOT NULL AND progress.highest - progress.settled > max_unsettled
+            AND muster.may_list_writers()
             AND current_setting('transaction_isolation') = 'read committed' THEN
         writers := muster.writers_of('muster.pending');
         IF NOT writers && progress.awaited THEN
@@ -246,7 +254,7 @@ BEGIN
     PERFORM muster.check_writes(writer_ids, write_counts);
     progress := muster.read_log_progress();
     has_backlog := (SELECT batch FROM muster.pending WHERE batch > progress.settled ORDER BY batch LIMIT 1) IS NOT NULL;
-    IF has_backlog OR progress.highest > progress.settled THEN
+    IF has_backlog OR progress.highest > progress.settled AND muster.may_list_writers() THEN
         PERFORM FROM muster.log_cursor WHERE name = 'head' FOR UPDATE SKIP LOCKED;
         IF FOUND THEN
             -- A busy poll passes over some deleted rows rather than read pg_locks every time.

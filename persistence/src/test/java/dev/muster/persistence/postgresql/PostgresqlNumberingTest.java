@@ -81,6 +81,29 @@ class PostgresqlNumberingTest {
     }
 
     @Test
+    void a_role_that_may_not_read_pg_locks_numbers_the_batches_after_a_gap() {
+        String role = "restricted_" + client.value("SELECT current_database()");
+        client.run("CREATE ROLE " + role + "; GRANT USAGE ON SCHEMA muster TO " + role
+                + "; GRANT ALL ON ALL TABLES IN SCHEMA muster TO " + role + "; REVOKE SELECT ON pg_locks FROM PUBLIC");
+        writeAndPoll(client, 1);
+        client.run("SELECT nextval('muster.pending_batch_seq'); SET ROLE " + role);
+
+        writeAndPoll(client, 3);
+        client.advanceLog();
+
+        assertThat(client.number(LOGGED)).isEqualTo(400);
+    }
+
+    @Test
+    void the_upgrade_does_not_depend_on_how_strings_are_escaped() {
+        client.run("SET standard_conforming_strings = off");
+
+        client.run(PostgresqlSchema.completeScript("other"));
+
+        assertThat(client.number("SELECT other.schema_version()")).isEqualTo(2);
+    }
+
+    @Test
     void idle_polls_pass_a_gap_and_then_write_nothing() {
         writeAndPoll(client, 1);
         client.run("SELECT nextval('muster.pending_batch_seq'); " + insert(1));

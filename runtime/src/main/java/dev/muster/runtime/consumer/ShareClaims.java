@@ -4,7 +4,10 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.consumer.ConsumerTables.Row;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 
 /**
@@ -15,6 +18,9 @@ import org.slf4j.Logger;
  * ends it. The claim also proves that the holder is Muster's and not an operator's. A short idle timeout would be
  * simpler, but would also end the transactions of a slow writer on a healthy node. The timeout is therefore only the
  * limit for a share that no other node takes over.
+ *
+ * <p>The new owner needs a connection, and the other shares may hold all of a small pool while they wait for the former
+ * owner's rows. A transaction therefore waits only so long for a lock, returns its connection, and starts over.
  */
 final class ShareClaims {
     static final Duration TAKEOVER_AGE = Duration.ofSeconds(10);
@@ -28,11 +34,19 @@ final class ShareClaims {
     /** The table's id separates consumers of the same name in different schemas. */
     private static final String LOCK_KEY = "hashtextextended(?, 'muster_consumer'::regclass::oid::bigint)";
 
-    /** Keeps a shorter timeout that the session already has. */
-    private static final String TRY_CLAIM = """
-        SELECT set_config('idle_in_transaction_session_timeout', least(?, nullif(1000 * extract(epoch FROM
-                current_setting('idle_in_transaction_session_timeout')::interval), 0))::bigint::text, true),
-            pg_try_advisory_xact_lock(%s)::int""".formatted(LOCK_KEY);
+    /** Sets a timeout for the transaction, unless the session already has a shorter one. */
+    private static final String LOWER_TIMEOUT = """
+        set_config('%1$s',
+            least(?, nullif(1000 * extract(epoch FROM current_setting('%1$s')::interval), 0))::bigint::text, true)""";
+
+    private static final String TRY_CLAIM = "SELECT %s || %s, pg_try_advisory_xact_lock(%s)::int"
+            .formatted(
+                    LOWER_TIMEOUT.formatted("idle_in_transaction_session_timeout"),
+                    LOWER_TIMEOUT.formatted("lock_timeout"),
+                    LOCK_KEY);
+
+    private static final String LOCK_NOT_AVAILABLE = "55P03";
+    private static final int MAX_CAUSE_DEPTH = 20;
 
     /** A commit that waits for a standby is left alone, because ending it would expose it before it is replicated. */
     private static final String END_HOLDER = """
@@ -43,10 +57,26 @@ final class ShareClaims {
             AND a.wait_event IS DISTINCT FROM 'SyncRep'""".formatted(LOCK_KEY);
 
     private final Duration takeoverAge;
+    private final Duration lockTimeout;
     private volatile boolean isUnsupported;
 
     ShareClaims(Duration takeoverAge) {
         this.takeoverAge = takeoverAge;
+        this.lockTimeout = Collections.max(List.of(takeoverAge, POLL_INTERVAL));
+    }
+
+    /** Returns whether a transaction of some age has failed because of the lock timeout that its claim has set. */
+    boolean hasYielded(Throwable failure, Duration age) {
+        return age.compareTo(lockTimeout) >= 0
+                && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .limit(MAX_CAUSE_DEPTH)
+                        .anyMatch(cause -> cause instanceof SQLException failed
+                                && LOCK_NOT_AVAILABLE.equals(failed.getSQLState()));
+    }
+
+    /** Lets the threads that are waiting for a connection get the one that this thread has returned. */
+    static void pauseAfterYield() throws InterruptedException {
+        Thread.sleep(POLL_INTERVAL.toMillis());
     }
 
     /**
@@ -60,7 +90,7 @@ final class ShareClaims {
         }
         String name = share + ":" + consumerKey;
         try {
-            while (tables.query(TRY_CLAIM, timeLimit.plus(IDLE_MARGIN).toMillis(), name)
+            while (tables.query(TRY_CLAIM, timeLimit.plus(IDLE_MARGIN).toMillis(), lockTimeout.toMillis(), name)
                             .get(0)
                             .number()
                     == 0) {

@@ -33,6 +33,7 @@ final class ShareOffsets {
 
     /** Returns the stored offset, after creating the share's row if it is missing. */
     EventOffset readOrCreate() throws SQLException {
+        tables.claimShare(consumerKey, share); // Ends a former owner's transaction even if no event is due.
         for (Row row : tables.query(
                 "SELECT consumer, share FROM muster_consumer WHERE consumer = ? AND share = ?", consumerKey, share)) {
             ConsumerTables.requireSameConsumer(consumerKey, row.text());

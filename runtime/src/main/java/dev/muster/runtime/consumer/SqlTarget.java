@@ -228,6 +228,21 @@ final class SqlTarget<V> implements ConsumerTarget<V> {
     }
 
     private <T> T runInTransaction(BatchControl control, TransactionBody<T> body) throws Exception {
+        while (true) {
+            long startNanos = System.nanoTime();
+            try {
+                return attemptTransaction(control, body);
+            } catch (Exception failed) {
+                if (control.shouldStop()
+                        || !claims.hasYielded(failed, Duration.ofNanos(System.nanoTime() - startNanos))) {
+                    throw failed;
+                }
+                control.runInterruptibly(ShareClaims::pauseAfterYield);
+            }
+        }
+    }
+
+    private <T> T attemptTransaction(BatchControl control, TransactionBody<T> body) throws Exception {
         try (Connection connection =
                 control.callInterruptibly(() -> sql.dataSource().getConnection())) {
             // An interrupt does not end a socket read, so a timeout also aborts the connection.

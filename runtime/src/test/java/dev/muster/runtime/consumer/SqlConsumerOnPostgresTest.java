@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -86,6 +87,30 @@ class SqlConsumerOnPostgresTest {
 
             assertThat(frozen.join().handledCount()).isZero();
             assertThat(written()).isEmpty();
+        }
+
+        @Test
+        void a_share_that_waits_for_a_lock_returns_its_connection_and_does_not_fail() throws SQLException {
+            AtomicInteger attempts = new AtomicInteger();
+            ConsumerTarget<Integer> target = new SqlTarget<>(
+                    NEW_THREAD,
+                    Sql.in(database(), (event, connection) -> {
+                        attempts.incrementAndGet();
+                        insert(event, connection);
+                    }),
+                    Duration.ZERO);
+            CompletableFuture<BatchOutcome> outcome;
+            try (Connection other = connect()) {
+                other.setAutoCommit(false);
+                execute(other, "LOCK written");
+
+                outcome = target.handleBatch(batch(PART, open(target, PART), events(1), unlimited()))
+                        .toCompletableFuture();
+                await().atMost(Duration.ofMinutes(1)).until(() -> attempts.get() > 2);
+            }
+
+            assertThat(outcome.join().failure()).isNull();
+            assertThat(written()).containsExactly(1);
         }
 
         @Test

@@ -44,8 +44,9 @@ public final class PostgresqlSchema {
             " FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE n.nspname = ?";
 
     /** Function bodies are text, so they keep the name that the schema had when they were created. */
-    private static final String SELECT_NAME_IN_FUNCTIONS = "SELECT min(substring(p.prosrc FROM '(\\w+)\"?\\.state'))"
-            + FROM_FUNCTIONS + " AND p.proname = 'load_states'";
+    private static final String SELECT_NAME_IN_FUNCTIONS =
+            "SELECT min(substring(p.prosrc FROM '([[:alnum:]_]+)\"?[.]state'))" + FROM_FUNCTIONS
+                    + " AND p.proname = 'load_states'";
 
     /**
      * The row of the {@code store} table.
