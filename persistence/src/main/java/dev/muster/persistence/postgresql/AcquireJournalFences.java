@@ -5,6 +5,7 @@ import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.RandomIds;
 import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -48,6 +49,11 @@ enum AcquireJournalFences implements Operation<AcquireJournalFences.Claim, Acqui
                     Objects.requireNonNull(byOwner.get(acquired.owner()))
                             .succeed(new Acquired(acquired, row.getBoolean("has_snapshots")));
                 });
+    }
+
+    @Override
+    public Object subjectOf(Claim claim) {
+        return ByteBuffer.wrap(claim.id());
     }
 
     /** Returns an entity's row as it is, after creating it without an owner if it is missing. */

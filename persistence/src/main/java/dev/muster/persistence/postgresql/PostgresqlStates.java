@@ -5,8 +5,11 @@ import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.Operation;
 import dev.muster.persistence.postgresql.connection.RandomIds;
 import dev.muster.persistence.postgresql.connection.Request;
+import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,21 +40,29 @@ final class PostgresqlStates implements States {
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Acquired(StateFence fence, boolean hasBody, byte @Nullable [] body) {}
 
-    private static final Operation<Claim, Acquired> ACQUIRE_FENCES = (session, batch) -> {
-        Map<Long, Request<Claim, Acquired>> byOwner = new HashMap<>();
-        batch.forEach(request -> byOwner.put(request.argument().owner(), request));
-        session.write(
-                "SELECT * FROM muster.fence_states(?, ?, ?, ?, ?, ?, ?)",
-                session.withAcknowledgedWrites(
-                        Columns.bytes(batch, Claim::id),
-                        Columns.longs(batch, Claim::owner),
-                        MAX_INLINE_BYTES / batch.size()),
-                row -> {
-                    StateFence fence =
-                            new StateFence(row.getLong("epoch"), row.getLong("owner"), row.getLong("revision"));
-                    Objects.requireNonNull(byOwner.get(fence.owner()))
-                            .succeed(new Acquired(fence, row.getBoolean("has_body"), row.getBytes("body")));
-                });
+    private static final Operation<Claim, Acquired> ACQUIRE_FENCES = new Operation<>() {
+        @Override
+        public void execute(Session session, List<Request<Claim, Acquired>> batch) throws SQLException {
+            Map<Long, Request<Claim, Acquired>> byOwner = new HashMap<>();
+            batch.forEach(request -> byOwner.put(request.argument().owner(), request));
+            session.write(
+                    "SELECT * FROM muster.fence_states(?, ?, ?, ?, ?, ?, ?)",
+                    session.withAcknowledgedWrites(
+                            Columns.bytes(batch, Claim::id),
+                            Columns.longs(batch, Claim::owner),
+                            MAX_INLINE_BYTES / batch.size()),
+                    row -> {
+                        StateFence fence =
+                                new StateFence(row.getLong("epoch"), row.getLong("owner"), row.getLong("revision"));
+                        Objects.requireNonNull(byOwner.get(fence.owner()))
+                                .succeed(new Acquired(fence, row.getBoolean("has_body"), row.getBytes("body")));
+                    });
+        }
+
+        @Override
+        public Object subjectOf(Claim claim) {
+            return ByteBuffer.wrap(claim.id());
+        }
     };
 
     private static final Operation<byte[], Row> LOAD = (session, batch) -> session.query(

@@ -6,15 +6,21 @@ import static dev.muster.persistence.postgresql.StoreClient.get;
 import static dev.muster.persistence.postgresql.StoreClient.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.postgresql.PostgresqlServer;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Makes the server reject writes on connections that work. */
 @Tag("real-time")
@@ -127,14 +133,79 @@ class PostgresqlHealthTest {
 
     @Test
     @Tag("slow")
-    void a_running_node_removes_the_rows_of_nodes_that_stopped_long_ago() {
-        try (StoreClient other = new StoreClient(url, "timeout = 3s")) {
-            sql(
-                    url,
-                    "INSERT INTO muster.writer (id, writes, seen_at) VALUES (1, 1, now() - interval '8 days'), (2, 1, now() - interval '6 days')");
+    void a_running_node_removes_only_old_writer_rows_that_many_others_have_followed() {
+        sql(url, """
+                INSERT INTO muster.writer (id, writes, seen_at) VALUES (1, 1, now() - interval '8 days'), (2, 1, now() - interval '6 days');
+                INSERT INTO muster.writer (id, writes) SELECT generate_series(3, 10002), 1""");
 
+        try (StoreClient other = new StoreClient(url, "timeout = 3s")) {
             eventually().until(() -> sql(url, "SELECT sum(id) FROM muster.writer WHERE id IN (1, 2)") == 2);
             assertThat(other.fault()).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_jump_of_the_clock_does_not_remove_the_writer_rows_of_a_running_node() {
+        sql(url, """
+                UPDATE muster.writer SET seen_at = seen_at - interval '8 days';
+                INSERT INTO muster.writer (id, writes, seen_at)
+                SELECT i, 1, now() - interval '9 days' + i * interval '1 second' FROM generate_series(1, 10001) i""");
+
+        try (StoreClient other = new StoreClient(url, "timeout = 3s")) {
+            eventually().until(() -> sql(url, "SELECT count(*) FROM muster.writer WHERE id = 1") == 0);
+
+            get(node.append(node.own("A|1"), 2, "b"));
+            assertThat(node.fault()).isEmpty();
+            assertThat(other.fault()).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_task_that_keeps_failing_is_no_fault() {
+        for (int i = 0; i < 5; i++) {
+            failureOf(node.store
+                    .database()
+                    .cleanup()
+                    .run(session -> session.list("SELECT muster.missing()", List.of(), row -> true)));
+        }
+
+        assertThat(node.fault()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT FROM muster.entity FOR UPDATE", "LOCK muster.event"})
+    @Tag("slow")
+    void a_write_waits_for_a_lock_if_the_role_cannot_read_the_system_views(String lock) throws SQLException {
+        sql(url, "REVOKE SELECT ON pg_locks, pg_stat_activity FROM PUBLIC");
+        try (StoreClient restricted =
+                new StoreClient(url.replaceFirst("\\?.*", "?user=" + user + "&password=secret"), "timeout = 50s")) {
+            EntityJournal owned = restricted.own("A|1");
+            try (Connection foreign = StoreClient.begin(url, lock)) {
+                CompletableFuture<?> write = restricted.append(owned, 2, "b");
+                eventually()
+                        .during(Duration.ofSeconds(1))
+                        .failFast(write::isDone)
+                        .until(() -> true);
+
+                foreign.rollback();
+
+                get(write);
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void works_with_forced_binary_transfer() {
+        try (StoreClient binary = new StoreClient(url + "&prepareThreshold=-1")) {
+            get(binary.append(binary.own("A|1"), 2, "b"));
+            get(binary.writeState("S|1", binary.ownState("S|1"), 1, "s"));
+
+            assertThat(binary.replay("A|1")).containsExactly("a", "b");
+            assertThat(binary.recoverState("S|1")).isEqualTo("s");
+            assertThat(get(binary.read("A", EventOffset.START, 2))).hasSize(2);
         }
     }
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Holds locks against a store, in foreign transactions and in those of nodes that have gone silent. */
@@ -113,6 +114,36 @@ class PostgresqlLocksTest {
             }
 
             eventually().until(() -> node.fault().isEmpty());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"writer IN SHARE MODE", "logged_state_type"})
+    void a_lock_on_any_table_that_a_write_needs_is_a_fault(String lock) throws SQLException {
+        try (StoreClient node = new StoreClient(url, "timeout = 1s")) {
+            StateFence fence = node.ownState("S|1");
+            get(node.writeState("S|1", fence, 1, "a"));
+            try (Connection foreign = begin(url, "LOCK muster." + lock)) {
+                failureOf(node.writeState("S|1", fence, 2, "b"));
+
+                eventually().until(() -> node.fault().isPresent());
+                assertThat(node.fault().map(StoreFault::kind)).contains(StoreFault.Kind.LOCKED);
+                foreign.rollback();
+            }
+
+            eventually().until(() -> node.fault().isEmpty());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SELECT FROM muster.entity FOR UPDATE, holds a lock. Look", "LOCK muster.event, holds a lock on event"})
+    void an_unrelated_table_lock_is_not_blamed(String lock, String message) throws SQLException {
+        try (StoreClient node = new StoreClient(url, "timeout = 1s")) {
+            EntityJournal journal = node.own("A|1");
+            try (Connection foreign = begin(url, "LOCK muster.snapshot, muster.state IN SHARE MODE; " + lock)) {
+                assertThat(failureOf(node.append(journal, 1, "a"))).hasStackTraceContaining(message);
+                foreign.rollback();
+            }
         }
     }
 

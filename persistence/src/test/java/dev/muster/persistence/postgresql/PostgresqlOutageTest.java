@@ -18,6 +18,9 @@ import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.postgresql.PgBouncer;
 import dev.muster.postgresql.PostgresqlServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -84,6 +87,34 @@ class PostgresqlOutageTest {
 
         load.verify();
         eventually().until(() -> node.fault().isEmpty());
+    }
+
+    @Test
+    @Tag("slow")
+    void finds_the_primary_behind_a_pooler_that_still_announces_a_standby() {
+        PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
+        PostgresqlServer promoted = closeLater(primary.startStandby(false));
+        PostgresqlServer standby = closeLater(primary.startStandby(false));
+        PgBouncer first = closeLater(PgBouncer.start(standby));
+        PgBouncer second = closeLater(PgBouncer.start(promoted));
+        sql(second.url("postgres"), "SELECT 1");
+        promoted.promote();
+
+        StoreClient node = closeLater(new StoreClient(listBefore(first.port(), second.url("postgres"))));
+
+        get(node.append(node.own("A|1"), 1, "a"));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_silent_host_delays_only_the_first_connection_to_a_later_one() throws IOException {
+        ServerSocket silent = closeLater(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+        String url = listBefore(silent.getLocalPort(), primary.url());
+
+        StartupCheck.run(PostgresqlSettings.from(StoreClient.config(url, "timeout = 3s"), null));
+        StoreClient node = closeLater(new StoreClient(url, "timeout = 3s"));
+
+        get(node.append(node.own("A|1"), 1, "a"));
     }
 
     @Test
@@ -362,6 +393,10 @@ class PostgresqlOutageTest {
         load.awaitWrites(300);
 
         load.verify();
+    }
+
+    private static String listBefore(int port, String url) {
+        return url.replaceFirst("//", "//127.0.0.1:" + port + ",");
     }
 
     private <T extends AutoCloseable> T closeLater(T resource) {

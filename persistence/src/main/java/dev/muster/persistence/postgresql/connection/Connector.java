@@ -5,8 +5,16 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
 /** Opens connections, and refuses servers on which the store's guarantees would not hold. */
@@ -14,15 +22,28 @@ public final class Connector {
     private static final int MIN_SERVER_VERSION = 150_000;
     private static final String CANNOT_CONNECT = "08001";
 
-    /** The last column finds a commit of this role that has been waiting for a synchronous standby. */
+    private static final Pattern SEVERAL_HOSTS = Pattern.compile("(jdbc:postgresql://)([^/?]+,[^/?]+)(/.*)");
+
+    /** The last suitable host of each host list. It is tried first, so that a silent host delays few connections. */
+    private static final Map<String, String> LAST_PRIMARIES = new ConcurrentHashMap<>();
+
     private static final String SELECT_SERVER_STATUS = """
         BEGIN ISOLATION LEVEL READ COMMITTED;
         SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
             current_setting('transaction_read_only')::boolean,
             current_setting('synchronous_commit') = 'off', NOT current_setting('fsync')::boolean,
-            EXISTS (SELECT FROM pg_stat_activity WHERE usename = current_user AND wait_event = 'SyncRep'
-                    AND query_start < now() - make_interval(secs => ?));
+            has_table_privilege('pg_catalog.pg_stat_activity', 'SELECT');
         COMMIT""";
+
+    /** Finds a commit of this role that has been waiting for a synchronous standby. */
+    private static final String FIND_WAITING_COMMIT = """
+        BEGIN ISOLATION LEVEL READ COMMITTED;
+        SELECT FROM pg_stat_activity WHERE usename = current_user AND wait_event = 'SyncRep'
+            AND query_start < now() - make_interval(secs => ?);
+        COMMIT""";
+
+    private static final String WAITING_FOR_STANDBY =
+            "commits are waiting for a synchronous standby; start it, or change synchronous_standby_names";
 
     private Connector() {}
 
@@ -43,9 +64,50 @@ public final class Connector {
 
     private static Connection open(PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
         DataSource dataSource = settings.dataSource();
-        Connection connection = dataSource == null ? connectToUrl(settings) : borrow(dataSource);
+        return dataSource == null
+                ? connectToPrimary(settings, usesCommitDefault)
+                : prepareOrDiscard(borrow(dataSource), settings, usesCommitDefault);
+    }
+
+    /**
+     * Tries the hosts of the URL in turn, unless it sets {@code targetServerType}. The driver would choose by the state
+     * that a host announces, but PgBouncer keeps announcing a standby after its promotion.
+     */
+    private static Connection connectToPrimary(PostgresqlSettings settings, boolean usesCommitDefault)
+            throws SQLException {
+        Matcher url = SEVERAL_HOSTS.matcher(settings.url());
+        if (!url.matches() || url.group(3).matches(".*[?&]targetServerType=.*")) {
+            return prepareOrDiscard(connectToUrl(settings.url(), settings), settings, usesCommitDefault);
+        }
+        List<String> hosts = new ArrayList<>(List.of(url.group(2).split(",", -1)));
+        String lastPrimary = LAST_PRIMARIES.get(url.group(2));
+        hosts.sort(Comparator.comparing(host -> !host.equals(lastPrimary)));
+        List<SQLException> failures = new ArrayList<>();
+        for (String host : hosts) {
+            try {
+                Connection connection = prepareOrDiscard(
+                        connectToUrl(url.group(1) + host + url.group(3), settings), settings, usesCommitDefault);
+                LAST_PRIMARIES.put(url.group(2), host);
+                return connection;
+            } catch (SQLException failed) {
+                failures.add(failed);
+            }
+        }
+        throw Collections.max(failures, Comparator.comparingInt(Connector::relevanceOf));
+    }
+
+    /** Ranks the failures of several hosts, so that a standby or a stopped server does not hide the real cause. */
+    private static int relevanceOf(SQLException failure) {
+        if (!SqlErrors.isTransient(failure) || WAITING_FOR_STANDBY.equals(failure.getMessage())) {
+            return 2;
+        }
+        return SqlErrors.NOT_PRIMARY.equals(failure.getMessage()) ? 1 : 0;
+    }
+
+    private static Connection prepareOrDiscard(
+            Connection connection, PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
         try {
-            if (dataSource != null) {
+            if (settings.dataSource() != null) {
                 connection = BorrowedConnection.wrap(connection);
             }
             connection.setNetworkTimeout(Runnable::run, (int) settings.timeout().toMillis());
@@ -77,7 +139,7 @@ public final class Connector {
     }
 
     /** Parameters of the URL override all of these properties. */
-    private static Connection connectToUrl(PostgresqlSettings settings) throws SQLException {
+    private static Connection connectToUrl(String url, PostgresqlSettings settings) throws SQLException {
         Properties properties = new Properties();
         if (!settings.user().isEmpty()) {
             properties.setProperty("user", settings.user());
@@ -86,8 +148,6 @@ public final class Connector {
             properties.setProperty("password", settings.password());
         }
         properties.setProperty("ApplicationName", "muster");
-        // PgBouncer keeps announcing a standby after its promotion, and the driver would reject it for good.
-        properties.setProperty("targetServerType", "preferPrimary");
         properties.setProperty("hostRecheckSeconds", "2");
         properties.setProperty("connectTimeout", "3");
         properties.setProperty("sslResponseTimeout", "3000");
@@ -104,13 +164,13 @@ public final class Connector {
             throw SqlErrors.unsuitable("the driver cannot parse " + PostgresqlSettings.ROOT
                     + ".url; check its hosts, ports and parameters");
         }
-        return Objects.requireNonNull(new org.postgresql.Driver().connect(settings.url(), properties));
+        return Objects.requireNonNull(new org.postgresql.Driver().connect(url, properties));
     }
 
     private static void requireSuitableServer(
             Connection connection, PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
-        try (PreparedStatement query = connection.prepareStatement(SELECT_SERVER_STATUS)) {
-            query.setDouble(1, settings.timeout().toMillis() / 2000.0);
+        boolean canSeeActivity;
+        try (PreparedStatement query = Transaction.prepareScript(connection, SELECT_SERVER_STATUS)) {
             query.execute();
             query.getMoreResults();
             try (ResultSet status = query.getResultSet()) {
@@ -128,13 +188,21 @@ public final class Connector {
                 if (settings.requiresDurableCommits() && status.getBoolean(4) && usesCommitDefault) {
                     throw SqlErrors.unsuitable(SqlErrors.describeUndurable("synchronous_commit"));
                 }
-                // Every further commit would occupy one more connection slot until the standby returns.
-                if (status.getBoolean(6)) {
-                    throw new SQLException(
-                            "commits are waiting for a synchronous standby; start it, or change synchronous_standby_names",
-                            CANNOT_CONNECT);
-                }
+                canSeeActivity = status.getBoolean(6);
             }
+        }
+        // Every further commit would occupy one more connection slot until the standby returns.
+        if (canSeeActivity && isCommitWaiting(connection, settings)) {
+            throw new SQLException(WAITING_FOR_STANDBY, CANNOT_CONNECT);
+        }
+    }
+
+    private static boolean isCommitWaiting(Connection connection, PostgresqlSettings settings) throws SQLException {
+        try (PreparedStatement query = Transaction.prepareScript(connection, FIND_WAITING_COMMIT)) {
+            query.setDouble(1, settings.timeout().toMillis() / 2000.0);
+            query.execute();
+            query.getMoreResults();
+            return query.getResultSet().next();
         }
     }
 }

@@ -32,9 +32,18 @@ final class Housekeeping {
     private static final String UNMARKED_CALL =
             "^SELECT (\\* FROM |has_backlog, last_positions FROM )?muster\\.\\w+\\(";
 
-    private static final String PRUNE_WRITERS =
-            "DELETE FROM muster.writer WHERE id = ANY (ARRAY(SELECT id FROM muster.writer WHERE seen_at < now() - make_interval(days => "
-                    + WriteCounter.ROW_RETENTION.toDays() + ") FOR UPDATE SKIP LOCKED))";
+    /**
+     * No clock proves that a node has stopped checking a row: the server's clock may jump, and a suspended node's clock
+     * stands still. The order of the rows survives both, so the most recently written ones stay, whatever their age.
+     */
+    private static final String PRUNE_WRITERS = """
+            DELETE FROM muster.writer WHERE id = ANY (ARRAY(
+                SELECT id FROM muster.writer WHERE seen_at < now() - make_interval(days => ?)
+                    AND seen_at < (SELECT seen_at FROM muster.writer ORDER BY seen_at DESC OFFSET ? LIMIT 1)
+                FOR UPDATE SKIP LOCKED))""";
+
+    /** Far more than the running nodes of a cluster use, which is at most 15 each. */
+    private static final int MIN_KEPT_WRITERS = 10_000;
 
     private final Database database;
     private final Duration interval;
@@ -61,11 +70,15 @@ final class Housekeeping {
 
     private boolean runRound(Session session) throws SQLException {
         try {
-            terminateAbandonedBackends(session);
             if (System.nanoTime() - nextPruneNanos >= 0) {
-                session.query(PRUNE_WRITERS, List.of(), row -> {});
+                // A failure of either step must not keep the other from running in the next round.
                 nextPruneNanos = System.nanoTime() + PRUNE_INTERVAL.toNanos();
+                session.query(
+                        PRUNE_WRITERS,
+                        List.of((int) WriteCounter.ROW_RETENTION.toDays(), MIN_KEPT_WRITERS - 1),
+                        row -> {});
             }
+            terminateAbandonedBackends(session);
             isFailureLogged = false;
         } catch (SQLException failed) {
             if (!SqlErrors.wasRolledBack(failed)) {

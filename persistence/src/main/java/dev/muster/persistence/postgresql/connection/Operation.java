@@ -37,6 +37,14 @@ public interface Operation<A, R> {
     }
 
     /**
+     * Identifies the entity whose data or fence a request changes, or returns null. Only such requests show whether the
+     * node can write.
+     */
+    default @Nullable Object subjectOf(A argument) {
+        return describeWrite(argument);
+    }
+
+    /**
      * Names the data for an {@link UnknownOutcomeException}, or returns null if the caller need not know whether a
      * failed request was applied.
      */

@@ -78,6 +78,11 @@ public final class Request<A, R> {
         return operation.describeWrite(argument);
     }
 
+    @Nullable
+    Object subject() {
+        return operation.subjectOf(argument);
+    }
+
     /** Returns why the last attempt that got a response has to be repeated, or null if there was none. */
     @Nullable
     Obstacle obstacle() {

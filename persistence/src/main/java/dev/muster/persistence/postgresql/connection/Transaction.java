@@ -8,6 +8,7 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.jdbc.PgConnection;
 import org.postgresql.util.PSQLWarning;
 
 /**
@@ -45,6 +46,29 @@ final class Transaction {
                 + GUARD.formatted(settings.requiresDurableCommits() ? DURABILITY : "true") + ";" + marker;
     }
 
+    /**
+     * Prepares a text with several statements. With {@code prepareThreshold=-1}, the driver would have the server describe
+     * the text before running it, which does not work for a whole transaction. A statement copies that option from its
+     * connection, so it is switched off while the statement is created.
+     */
+    static PreparedStatement prepareScript(Connection connection, String sql) throws SQLException {
+        PgConnection driver =
+                connection.isWrapperFor(PgConnection.class) ? connection.unwrap(PgConnection.class) : null;
+        if (driver == null || driver.getPrepareThreshold() >= 0) {
+            return connection.prepareStatement(sql);
+        }
+        int threshold = driver.getPrepareThreshold();
+        boolean forcesBinary = driver.getForceBinary();
+        driver.setPrepareThreshold(1);
+        driver.setForceBinary(false);
+        try {
+            return connection.prepareStatement(sql);
+        } finally {
+            driver.setPrepareThreshold(threshold);
+            driver.setForceBinary(forcesBinary);
+        }
+    }
+
     /** Commits a statement. Calls {@code onCommitted} before the handler, which may fail. */
     void commit(String sql, List<?> arguments, Runnable onCommitted, Session.RowHandler handler) throws SQLException {
         run(sql, "COMMIT", arguments, onCommitted, handler);
@@ -57,8 +81,8 @@ final class Transaction {
 
     private void run(String sql, String ending, List<?> arguments, Runnable onEnded, Session.RowHandler handler)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(
-                opening + PostgresqlSchema.qualify(sql, schema) + "\n;" + marker + ending)) {
+        try (PreparedStatement statement =
+                prepareScript(connection, opening + PostgresqlSchema.qualify(sql, schema) + "\n;" + marker + ending)) {
             int index = 1;
             for (Object argument : arguments) {
                 statement.setObject(index++, argument);

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  * but not the previous one itself, which remains its only evidence if the move is never acknowledged.
  */
 final class WriteCounter {
-    /** Rows that were not written for this long are removed. They are the last ones of nodes that have stopped. */
+    /** Rows stay for at least this long after their last write; see {@link Housekeeping}. */
     static final Duration ROW_RETENTION = Duration.ofDays(7);
 
     /**
-     * How long a count is checked. It is far below {@link #ROW_RETENTION}, so a removed row never looks like a loss.
+     * How long a count is checked. It is far below {@link #ROW_RETENTION}, so that a removed row does not look like a loss.
      */
     private static final Duration MAX_AGE = Duration.ofDays(1);
 

@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  * writes need and rolls back. The store has a fault for as long as the probe fails.
  *
  * <p>Some causes spare the probe, such as a dropped function or a disk with room for one more row. An operation that
- * keeps failing for different entities is therefore a fault too, until it succeeds or has not failed for a while.
+ * keeps failing for different entities is therefore a fault too, until it succeeds or has not failed for a while. Reads
+ * and background tasks belong to no entity, and say nothing about writes.
+ *
+ * <p>A write may also time out on a locked table that the probe does not touch. That is a fault until the table is
+ * unlocked or the operation succeeds.
  */
 final class WriteHealth {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
@@ -49,6 +53,10 @@ final class WriteHealth {
 
     private final Database database;
     private final Map<Object, Streak> streaks = new ConcurrentHashMap<>();
+
+    /** The locked table on which each lane's last write has timed out. */
+    private final Map<Object, String> lockedTables = new ConcurrentHashMap<>();
+
     private volatile @Nullable StoreFault probeFault;
 
     /** A locked table is a fault only once a request has failed because of it. */
@@ -71,6 +79,7 @@ final class WriteHealth {
 
     void onSucceeded(Request<?, ?> request) {
         streaks.remove(request.lane());
+        lockedTables.remove(request.lane());
     }
 
     void onRejected(Request<?, ?> request, SQLException error) {
@@ -83,7 +92,12 @@ final class WriteHealth {
     void onTimedOut(Request<?, ?> request, Obstacle obstacle) {
         if (obstacle.kind() == Obstacle.Kind.LOCKED_TABLE) {
             hasTableLockTimeout = true;
+            if (request.subject() != null) {
+                lockedTables.put(request.lane(), obstacle.table());
+            }
             requestProbe();
+        } else if (obstacle.kind() == Obstacle.Kind.UNKNOWN_LOCK) {
+            extendStreak(request, toFault(StoreFault.Kind.LOCKED, obstacle));
         } else if (obstacle.kind() == Obstacle.Kind.CANCELED) {
             extendStreak(request, toFault(StoreFault.Kind.UNAVAILABLE, obstacle));
         }
@@ -93,7 +107,7 @@ final class WriteHealth {
         streaks.compute(request.lane(), (lane, streak) -> {
             Set<Object> subjects = new HashSet<>(streak == null || streak.isOver() ? Set.of() : streak.subjects());
             if (subjects.size() < MIN_FAILED_SUBJECTS) {
-                subjects.add(Objects.requireNonNullElseGet(request.describeWrite(), Object::new));
+                subjects.add(Objects.requireNonNullElse(request.subject(), lane));
             }
             return new Streak(subjects, fault, System.nanoTime());
         });
@@ -126,7 +140,9 @@ final class WriteHealth {
             PostgresqlSchema.requirePrivileges(session.connection(), settings.schema());
             session.rehearse(PROBE, List.of(("$probe|" + RandomIds.next()).getBytes(UTF_8)));
             hasTableLockTimeout = false;
-            probeFault = null;
+            probeFault = findRemainingLock(session)
+                    .map(lock -> toFault(StoreFault.Kind.LOCKED, lock))
+                    .orElse(null);
         } catch (SQLException failed) {
             if (!SqlErrors.wasRolledBack(failed)) {
                 throw failed;
@@ -139,6 +155,17 @@ final class WriteHealth {
         }
         database.onFaultChanged();
         return true;
+    }
+
+    private Optional<Obstacle> findRemainingLock(Session session) throws SQLException {
+        if (lockedTables.isEmpty()) {
+            return Optional.empty();
+        }
+        List<Obstacle> locks = Obstacle.findLockedTables(session);
+        lockedTables.values().retainAll(locks.stream().map(Obstacle::table).toList());
+        return locks.stream()
+                .filter(lock -> lockedTables.containsValue(lock.table()))
+                .findFirst();
     }
 
     private StoreFault toFault(StoreFault.Kind kind, Obstacle obstacle) {
