@@ -43,6 +43,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Tests what is particular to reading PostgreSQL's event log: its cost, its two schema versions and its faults. */
 @Tag("real-time")
+@Tag("slow")
 class PostgresqlLogReadingTest {
     private static final int SHARES = 16;
 
@@ -111,7 +112,6 @@ class PostgresqlLogReadingTest {
     }
 
     @Test
-    @Tag("slow")
     void an_erasure_from_before_the_upgrade_replaces_its_gap() {
         start(1);
         StoreWriter entity = entity("A|1");
@@ -199,7 +199,6 @@ class PostgresqlLogReadingTest {
     }
 
     /** The second statement leaves the locks of a node that has frozen while it numbered events. */
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(
             strings = {"LOCK muster.log IN SHARE MODE", "SELECT FROM muster.log_cursor WHERE name = 'head' FOR UPDATE"})

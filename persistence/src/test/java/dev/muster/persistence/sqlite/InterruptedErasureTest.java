@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests erasures that stopped after their first transaction, and those that earlier releases have made. */
 @Tag("real-time")
+@Tag("slow")
 class InterruptedErasureTest {
     private static final String ID = "Person|1";
     private static final EventFence FIRST_FENCE = new EventFence(1, 0);

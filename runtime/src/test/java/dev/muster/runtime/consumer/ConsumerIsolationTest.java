@@ -34,6 +34,7 @@ import org.sqlite.SQLiteDataSource;
 
 /** Tests consumers that are paused, reset, moved and upgraded while their functions block or fail. */
 @Tag("real-time")
+@Tag("slow")
 class ConsumerIsolationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
@@ -108,7 +109,6 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    @Tag("slow")
     void a_graceful_stop_abandons_an_event_at_the_stop_deadline() {
         try (Node node = gatedAt(1).start()) {
             add(node, "o1");
@@ -156,7 +156,6 @@ class ConsumerIsolationTest {
     }
 
     @Test
-    @Tag("slow")
     void an_existing_consumer_keeps_its_offsets_and_switches_to_stripes_on_reset() {
         AtomicInteger calls = new AtomicInteger();
         try (Node node =

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts successive releases on one store while messages, reminders and workflows are pending. */
 @SuppressWarnings("try") // some nodes are only started and stopped
 @Tag("real-time")
+@Tag("slow")
 class StoredRequestsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
@@ -76,7 +77,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_key_keeps_its_reply_when_the_request_is_replaced_through_an_upcast() {
         try (Node node = tills().start()) {
             node.entity(Till.class, "bar").once("tip-1").await(new Till.Tip(5));
@@ -112,7 +112,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void workflows_and_consumers_defer_a_new_request_until_rollback_is_ruled_out() {
         plainTills().start().close();
         Node.Builder release = visits().consumer("tips", Till.class, (event, to) -> {
@@ -155,7 +154,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_type_can_be_dropped_only_when_none_of_its_workflows_is_running() {
         try (Node node = visits().start()) {
             node.entity(Visit.class, "v").await(Visit.start(new Visit.Plan(0)));
@@ -170,7 +168,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_sender_type_can_be_dropped_only_when_its_messages_have_arrived() {
         Shop.RECEIVERS_FAIL.set(true);
         try (Node node = guests().start()) {
@@ -191,7 +188,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_receiver_type_must_be_retired_and_then_rejects_its_pending_messages() {
         Shop.RECEIVERS_FAIL.set(true);
         try (Node node = visits().start()) {
@@ -212,7 +208,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void the_last_consumer_cannot_be_removed_while_it_has_unsent_messages() {
         Shop.RECEIVERS_FAIL.set(true);
         try (Node node = tills().consumer(
@@ -227,7 +222,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_node_of_the_former_release_can_restart_while_a_new_type_has_pending_work() {
         tills().start().close();
 
@@ -239,7 +233,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_node_with_fewer_types_starts_beside_its_peers_and_later_before_them() {
         try (Node full = guests().start()) {
             full.entity(Guest.class, "ann").await(new Guest.Return(MONTH));
@@ -250,7 +243,6 @@ class StoredRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void a_node_with_fewer_types_that_formed_the_cluster_can_form_it_again() {
         try (Node small = tills().start();
                 Node full = guests().seeds(small.self().node().address()).start()) {
