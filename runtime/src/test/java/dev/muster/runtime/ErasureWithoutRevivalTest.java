@@ -103,6 +103,20 @@ class ErasureWithoutRevivalTest {
     }
 
     @Test
+    void an_exposed_query_does_not_revive_the_entity() {
+        Node.Builder exposing = node(REMEMBERED).api(api -> api.exposeQueries(Meter.class, Meter.Get.class));
+        try (ApplicationKit kit = ApplicationKit.of(exposing, 1)) {
+            EntityRef<Meter> meter = openMeter(kit);
+            kit.await(meter.ask(new Meter.Close()));
+
+            assertThat(kit.await(meter.ask(new Meter.Get()))).isZero();
+            kit.advance(SEVERAL_TICKS);
+
+            assertThat(kit.ids(Meter.class)).isEmpty();
+        }
+    }
+
+    @Test
     void a_request_revives_a_watched_entity_and_makes_it_remembered() {
         try (ApplicationKit kit = ApplicationKit.of(node(REMEMBERED), 1)) {
             EntityRef<Meter> meter = openMeter(kit);

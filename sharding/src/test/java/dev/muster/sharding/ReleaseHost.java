@@ -28,6 +28,7 @@ import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -151,7 +152,8 @@ final class ReleaseHost<E extends Entity<E>> {
                 EntityThreads.of(kit.system()),
                 MemoryBudget.of(kit.system()),
                 NodeLease.of(kit.system())::isValid,
-                "here");
+                "here",
+                Set.of());
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, Owner::new), "release-" + UUID.randomUUID());
         this.host = new ShardHost(entities, 1, owner);

@@ -10,9 +10,11 @@ import dev.muster.sharding.bridge.RequestJson;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -80,6 +82,26 @@ public final class ApiDefinition {
         } catch (RuntimeException e) {
             throw new StartFailure("the HTTP API is not valid: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Returns the wire names of the exposed queries by entity type, for a simulation that serves no API. Declarations that
+     * fail there, for example for lack of a secret, count up to their failure.
+     */
+    public static Map<String, Set<String>> findQueries(List<Consumer<Api>> declarations) {
+        Api api = new Api();
+        for (Consumer<Api> declaration : declarations) {
+            try {
+                declaration.accept(api);
+            } catch (RuntimeException failed) {
+                LOG.debug("A declaration of the HTTP API failed in a simulation", failed);
+            }
+        }
+        return api.exposures().stream()
+                .filter(Api.Exposure::isQuery)
+                .collect(Collectors.groupingBy(
+                        query -> ExposedRequests.wireNameOf(query.type()),
+                        Collectors.mapping(query -> ExposedRequests.wireNameOf(query.request()), Collectors.toSet())));
     }
 
     private static List<RequestJson> describe(Api.Exposure exposure, ProtocolTable protocol) {

@@ -3,6 +3,7 @@ package dev.muster.runtime.kit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.coordination.SimulatedCoordination;
 import dev.muster.runtime.node.NodeDeclarations;
@@ -15,11 +16,13 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
 public final class DeclaredApplication implements SimulatedApplication {
     private final NodeDeclarations declarations;
     private final Config config;
+    private final Map<String, Set<String>> queriesByType;
     private final SimulatedConsumers consumers;
     private final Map<SimulatedNode, SimulatedCoordination> coordinationByNode = new LinkedHashMap<>();
 
@@ -35,6 +38,7 @@ public final class DeclaredApplication implements SimulatedApplication {
                             + " is registered with calls(...), but the kit simulates the whole cluster from one builder, so no node would host it; register it with entity(...)");
         }
         this.declarations = declarations;
+        this.queriesByType = ApiDefinition.findQueries(declarations.apis());
         this.consumers = new SimulatedConsumers(declarations.consumers());
         try {
             this.config = KitSettings.read(declarations.settings());
@@ -90,6 +94,11 @@ public final class DeclaredApplication implements SimulatedApplication {
     @Override
     public List<String> describeUnfinishedWork() {
         return consumers.describeUnfinishedWork();
+    }
+
+    @Override
+    public Set<String> queriesOf(String typeName) {
+        return queriesByType.getOrDefault(typeName, Set.of());
     }
 
     @Override

@@ -47,6 +47,11 @@ public final class ExposedRequests {
         DeclaredQueries.of(system).add(query.typeName(), WireNames.nameOf(query.requestClass()));
     }
 
+    /** Returns the name of an entity class, or that of a request class without its version. */
+    public static String wireNameOf(Class<?> type) {
+        return WireNames.nameOf(type);
+    }
+
     private static TypeProtocol registeredProtocol(ProtocolTable table, Class<?> entityClass) {
         TypeProtocol protocol;
         try {

@@ -10,6 +10,7 @@ import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -83,7 +84,8 @@ public final class EntityRegion implements EntityGateway {
                 EntityThreads.of(node.system()),
                 node.asks().budget(),
                 node.lease()::isValid,
-                node.self().address());
+                node.self().address(),
+                DeclaredQueries.of(node.system()).namesOf(typeContext.typeName()));
         this.extractor = new ShardMessageExtractor(settings.shards());
         this.hotKeys = new HotKeysTracker(settings.shards());
         this.heldMessageCounts = new HeldMessages.Counts(typeContext.settings().heldMessages());

@@ -329,7 +329,9 @@ public final class Activation extends EntityMailbox {
 
             case SCHEDULE_DORMANCY_CHECK ->
                 platform().scheduleAsHeartbeat(() -> tellAfter(DORMANCY_CHECK_INTERVAL, Control.CHECK_DORMANCY));
-            case CHECK_DORMANCY -> perform(lifecycle().onDormancyChecked(isWatched()));
+            case CHECK_DORMANCY ->
+                perform(lifecycle()
+                        .onDormancyChecked(isWatched() || requireInstance().hasWorkInFlight()));
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (evictionEntry == null || !entities().tryCancelEviction(evictionEntry)) {

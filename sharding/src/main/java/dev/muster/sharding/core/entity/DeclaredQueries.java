@@ -26,7 +26,7 @@ public final class DeclaredQueries implements Extension {
     }
 
     /** Returns a live view of one type's requests. */
-    Set<String> namesOf(String typeName) {
+    public Set<String> namesOf(String typeName) {
         return byType.computeIfAbsent(typeName, name -> ConcurrentHashMap.newKeySet());
     }
 }

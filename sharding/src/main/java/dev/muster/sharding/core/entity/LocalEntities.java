@@ -69,6 +69,7 @@ public final class LocalEntities {
      * Creates the services for one entity type.
      *
      * @param hasLease returns whether the node's lease is valid at this moment
+     * @param declaredQueries the wire names of the requests that the application has declared to be reads
      */
     public LocalEntities(
             ActorSystem system,
@@ -76,7 +77,8 @@ public final class LocalEntities {
             EntityExecutor threads,
             MemoryBudget budget,
             BooleanSupplier hasLease,
-            String nodeAddress) {
+            String nodeAddress,
+            Set<String> declaredQueries) {
         this.nodeAddress = nodeAddress;
         this.observer = Observers.of(system).forEntityType(typeContext.typeName());
         this.system = system;
@@ -86,7 +88,7 @@ public final class LocalEntities {
         this.executor = threads.executor();
         this.entityDispatcher = system.dispatchers().lookup(EntityThreads.DISPATCHER);
         this.typeContext = typeContext;
-        this.declaredQueries = DeclaredQueries.of(system).namesOf(typeContext.typeName());
+        this.declaredQueries = declaredQueries;
         this.storage = typeContext.createStorage();
         this.budget = budget;
         this.lateAsks = new LateAsks(executor, platform::nanoTime);

@@ -76,6 +76,12 @@ public final class Lifecycle {
     /** Whether the entity is registering after its recovery, and not before it. */
     private boolean isRegisteringInstance;
 
+    /** Whether only requests have caused the registration, so that it need not be retried once they are refused. */
+    private boolean isRegisteringForRequests;
+
+    /** Whether the entity starts by itself when its backoff ends. */
+    private boolean isRestartScheduled;
+
     private boolean isDormancyCheckScheduled;
 
     /** Whether the current instance has run {@code onActivate} while it was dormant. */
@@ -160,6 +166,7 @@ public final class Lifecycle {
             return NONE;
         }
         isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
+        isRegisteringForRequests = input instanceof Request;
         return input instanceof Control ? start(conditions) : concat(STASH, start(conditions));
     }
 
@@ -172,6 +179,7 @@ public final class Lifecycle {
             return unregister();
         }
         if (revives(input)) {
+            isRegisteringForRequests = input instanceof Request;
             return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
         }
         if (input == OwnWork.PIPE_RESULT && !isPreparedForQueries) { // It belongs to an earlier instance.
@@ -196,6 +204,7 @@ public final class Lifecycle {
 
     private List<Output> receiveWhileWaiting(Input input) {
         if (input != Control.PASSIVATE && input != Control.EVICT) {
+            isRegisteringForRequests &= input != Control.ACTIVATE;
             if (isProbing && phase == Phase.RECOVERING) {
                 isActivationRequested |= input == Control.ACTIVATE;
                 isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
@@ -209,12 +218,20 @@ public final class Lifecycle {
     private List<Output> receiveWhileBackingOff(Input input, Conditions conditions) {
         if (input instanceof Control) {
             phase = Phase.INACTIVE;
-            return receiveWhileInactive(input, conditions);
+            return receiveWhileInactive(input == Control.END_BACKOFF ? inputAfterBackoff() : input, conditions);
         }
         if (input instanceof Request || input == Poll.POLL) {
             return List.of(Output.REFUSE_DURING_BACKOFF);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
+    }
+
+    /** The timer of an earlier backoff may fire first. The mailbox would then close, and drop the later timer. */
+    private Control inputAfterBackoff() {
+        if (isErasureUnconfirmed) {
+            return Control.RESUME_ERASURE;
+        }
+        return isRestartScheduled ? Control.ACTIVATE : Control.END_BACKOFF;
     }
 
     private List<Output> receiveWhileAwaitingLease(Input input, Conditions conditions) {
@@ -268,6 +285,7 @@ public final class Lifecycle {
 
     private List<Output> backOff(boolean startsByItself) {
         phase = Phase.BACKING_OFF;
+        isRestartScheduled = startsByItself;
         if (isErasureUnconfirmed) {
             return List.of(Output.SCHEDULE_RESUMED_ERASURE);
         }
@@ -285,11 +303,12 @@ public final class Lifecycle {
     private List<Output> register(boolean hasInstance) {
         phase = Phase.REGISTERING;
         isRegisteringInstance = hasInstance;
-        isErasureUnconfirmed = false;
         return List.of(Output.ADD_TO_REMEMBERED);
     }
 
     private List<Output> continueStart(Conditions conditions) {
+        isErasureUnconfirmed = false;
+        isRegisteringForRequests = false;
         return isRegisteringInstance ? activate(conditions) : createInstance();
     }
 
@@ -375,8 +394,8 @@ public final class Lifecycle {
         return List.of(Output.SCHEDULE_DORMANCY_CHECK);
     }
 
-    public List<Output> onDormancyChecked(boolean isWatched) {
-        return isWatched ? checkDormancyLater() : passivateDormant();
+    public List<Output> onDormancyChecked(boolean isInUse) {
+        return isInUse ? checkDormancyLater() : passivateDormant();
     }
 
     /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
@@ -385,6 +404,9 @@ public final class Lifecycle {
         // A missing lease is not the entity's failure, so it causes no backoff. It may also be why the list of
         // remembered entities has failed. With a lease, only the backoff paces the retries of a remembered entity.
         boolean isFailure = shouldBeRemembered(conditions) ? conditions.hasLease() : !isForLackOfLease;
+        // Refused requests must not bring an erased entity back. If the entity is listed, the list activates it.
+        isProbing |= phase == Phase.REGISTERING && isRegisteringForRequests;
+        isRegisteringForRequests = false;
         List<Output> stop = isFailure ? deactivateAfterFailure(conditions) : deactivateWithoutLease(conditions);
         return concat(stop, List.of(Output.REFUSE_QUEUED_AS_START_FAILED));
     }
@@ -489,6 +511,7 @@ public final class Lifecycle {
             return concat(stop, List.of(Output.CLEAR_QUEUE));
         }
         isProbing = !conditions.hasQueuedCommands();
+        isRegisteringForRequests = true;
         pendingPassivation = passivation;
         return concat(stop, start(conditions));
     }

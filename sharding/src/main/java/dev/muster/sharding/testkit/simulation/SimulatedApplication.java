@@ -6,6 +6,7 @@ import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.entity.OutboxSender;
 import java.util.List;
+import java.util.Set;
 
 /** One release of the application that a {@link SimulatedCluster} runs. */
 public interface SimulatedApplication {
@@ -32,6 +33,11 @@ public interface SimulatedApplication {
     /** Returns whether the entities of a type always have a pipe open, so that this is no sign of unfinished work. */
     default boolean isAlwaysWaiting(String typeName) {
         return false;
+    }
+
+    /** Returns the wire names of a type's requests that the application has declared to be reads. */
+    default Set<String> queriesOf(String typeName) {
+        return Set.of();
     }
 
     /** Returns the services that a node's entities use. */

@@ -57,7 +57,13 @@ public final class SimulatedShard {
         this.node = node;
         this.typeContext = typeContext;
         this.entities = new LocalEntities(
-                node.system(), typeContext, node, node.asks().budget(), node::checkLease, node.name());
+                node.system(),
+                typeContext,
+                node,
+                node.asks().budget(),
+                node::checkLease,
+                node.name(),
+                node.application().queriesOf(typeContext.typeName()));
         start();
     }
 

@@ -340,6 +340,34 @@ class LifecycleTest {
     }
 
     @Test
+    void the_end_of_a_reads_backoff_does_not_cancel_the_start_of_a_listed_entity() {
+        entity.isRemembered = true;
+        entity.canRestart = false;
+        assertThat(entity.receive(POLL)).contains(Output.SCHEDULE_END_OF_BACKOFF);
+        entity.receive(Input.Control.ACTIVATE);
+        entity.canRestart = true;
+
+        assertThat(entity.receive(Input.Control.END_BACKOFF)).contains(ADD_TO_REMEMBERED);
+    }
+
+    @Test
+    void a_request_that_is_refused_because_the_list_fails_starts_nothing_later() {
+        entity.isRemembered = true;
+        entity.receive(CALL);
+
+        assertThat(entity.storeAnswers(StoreResult.FAILED)).doesNotContain(Output.SCHEDULE_RESTART);
+    }
+
+    @Test
+    void a_listed_entity_retries_its_start_although_a_request_came_first() {
+        entity.isRemembered = true;
+        entity.receive(CALL);
+        entity.receive(Input.Control.ACTIVATE);
+
+        assertThat(entity.storeAnswers(StoreResult.FAILED)).contains(Output.SCHEDULE_RESTART);
+    }
+
+    @Test
     void a_marked_entity_that_still_has_its_data_is_remembered_again() {
         entity.isRemembered = true;
         entity.receive(Input.Control.RESUME_ERASURE);
