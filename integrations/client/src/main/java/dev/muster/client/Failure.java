@@ -95,7 +95,11 @@ record Failure(Kind kind, RuntimeException exception) {
         Failure ofWatchResponse(Exchange.Response response) {
             JsonNode problem = problemOf(response);
             if (isFromNode(problem)) {
-                return ofProblem(problem);
+                Failure failure = ofProblem(problem);
+                // An access hook may throw because something that it needs is briefly away.
+                return problem.path("type").asText().equals(ProblemType.INTERNAL_ERROR.uri())
+                        ? new Failure(Kind.UNCONFIRMED, failure.exception)
+                        : failure;
             }
             int status = response.status();
             String clause = describeForeign(response);

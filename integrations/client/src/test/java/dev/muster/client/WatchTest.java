@@ -165,6 +165,15 @@ class WatchTest extends FakeServerFixture {
     }
 
     @Test
+    void a_watch_reconnects_after_an_internal_error() throws Exception {
+        Recorder recorder = watch(counter(server(problem(ProblemType.INTERNAL_ERROR), stream("data: 1\n\n"))
+                .url()));
+
+        waitUntil(() -> recorder.seen.contains(1L));
+        assertThat(recorder.ended).isNotDone();
+    }
+
+    @Test
     void a_reply_above_the_limit_ends_the_watch() throws Exception {
         Recorder recorder =
                 watch(counter(builder(server(stream("data: 123456\n\n")).url()).maxResponseBytes(5)));

@@ -52,7 +52,8 @@ public final class ServerSentEvents {
 
     /**
      * Returns the events for a watch, or for any other publisher of immutable values that Muster can encode. A client
-     * that reconnects subscribes again, and so gets the current reply of a watch.
+     * that reconnects subscribes again, and so gets the current reply of a watch. The result of {@link Feed#after}
+     * continues where the client was instead.
      */
     public static ServerSentEvents of(Flow.Publisher<?> watch) {
         return new ServerSentEvents(watch, watch instanceof Feed<?> feed ? feed : null);

@@ -46,26 +46,29 @@ public final class Feeds {
             Class<?> valueType,
             BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         return new Sequence<>(
-                target, new Subscriptions.Source(kind, target.entityName(), WatchKey.NO_QUERY, valueType), decoder);
+                target,
+                new Subscriptions.Source(kind, target.entityName(), WatchKey.NO_QUERY, valueType),
+                decoder,
+                null);
     }
 
+    /** A feed that starts from now if {@code start} is null. It stays a feed after a position, so that it can be resumed. */
     private record Sequence<T>(
-            PollTarget target, Subscriptions.Source source, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder)
+            PollTarget target,
+            Subscriptions.Source source,
+            BiFunction<FeedPosition, EncodedValue, Update<T>> decoder,
+            @Nullable FeedPosition start)
             implements Feed<T> {
         @Override
         public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {
-            subscribeFrom(null, subscriber);
+            target.subscriptions()
+                    .<Update<T>>subscribe(source, () -> new SequenceFeed<>(target, source, decoder), start, subscriber);
         }
 
         @Override
         public LivePublisher<Update<T>> after(FeedPosition position) {
             Objects.requireNonNull(position, "the position must not be null");
-            return subscriber -> subscribeFrom(position, subscriber);
-        }
-
-        private void subscribeFrom(@Nullable FeedPosition start, Flow.Subscriber<? super Update<T>> subscriber) {
-            target.subscriptions()
-                    .<Update<T>>subscribe(source, () -> new SequenceFeed<>(target, source, decoder), start, subscriber);
+            return new Sequence<>(target, source, decoder, position);
         }
     }
 }

@@ -52,10 +52,11 @@ final class QueryFeed<R> extends SharedFeed<R> {
         boolean isChanged = !decoded.equals(reply);
         return () -> {
             hash = result.upTo();
+            // An equal reply is not signaled, but a new subscriber must get it, because it can still differ.
+            reply = decoded;
+            bufferMemory().resize(encoded.size());
             if (isChanged) {
-                reply = decoded;
                 replyId = hash;
-                bufferMemory().resize(encoded.size());
             }
         };
     }
