@@ -34,16 +34,17 @@ final class JsonNumbers {
         if (type != Scalar.LONG && !(value instanceof JsonTree.NumberText)) {
             throw JsonTree.wrongType(path, "an integer", value);
         }
-        BigInteger integer = requireInteger(parse(value, "an integer", path), path);
+        BigInteger integer = requireInteger(parse(value, "an integer", true, path), path);
         if (integer.bitLength() >= Long.SIZE || integer.longValue() > max || integer.longValue() < -max - 1) {
             throw new InvalidJsonException(path, "must be between " + (-max - 1) + " and " + max);
         }
         return integer.longValue();
     }
 
-    static BigInteger toBigInteger(@Nullable Object value, JsonPath path) {
-        BigDecimal number = parse(value, "an integer", path);
-        if (number.scale() < -MAX_INTEGER_EXPONENT) {
+    /** Reads an integer. The limits on its length apply to a request, but not to a reply. */
+    static BigInteger toBigInteger(@Nullable Object value, boolean isRequest, JsonPath path) {
+        BigDecimal number = parse(value, "an integer", isRequest, path);
+        if (number.scale() < -MAX_INTEGER_EXPONENT || number.scale() > MAX_SCALE) {
             throw new InvalidJsonException(path, "must be written in full, without such a large exponent");
         }
         return requireInteger(number, path);
@@ -57,8 +58,9 @@ final class JsonNumbers {
         }
     }
 
-    static BigDecimal toBigDecimal(@Nullable Object value, JsonPath path) {
-        return parse(value, "a number", path);
+    /** Reads a decimal. The limits on its length and exponent apply to a request, but not to a reply. */
+    static BigDecimal toBigDecimal(@Nullable Object value, boolean isRequest, JsonPath path) {
+        return parse(value, "a number", isRequest, path);
     }
 
     /** Reads a {@code float} or a {@code double}, rounded to the nearest value of that type. */
@@ -69,7 +71,7 @@ final class JsonNumbers {
         if (!(value instanceof JsonTree.NumberText number)) {
             throw JsonTree.wrongType(path, "a number", value);
         }
-        boolean isZero = toBigDecimal(number, path).signum() == 0;
+        boolean isZero = toBigDecimal(number, true, path).signum() == 0;
         double rounded = type == Scalar.FLOAT ? Float.parseFloat(number.text()) : Double.parseDouble(number.text());
         if (Double.isInfinite(rounded) || (rounded == 0 && !isZero)) {
             throw new InvalidJsonException(
@@ -78,7 +80,7 @@ final class JsonNumbers {
         return rounded;
     }
 
-    private static BigDecimal parse(@Nullable Object value, String expected, JsonPath path) {
+    private static BigDecimal parse(@Nullable Object value, String expected, boolean isLimited, JsonPath path) {
         String text;
         if (value instanceof JsonTree.NumberText number) {
             text = number.text();
@@ -87,12 +89,12 @@ final class JsonNumbers {
         } else {
             throw JsonTree.wrongType(path, expected, value);
         }
-        if (text.length() > JsonTree.MAX_NUMBER_CHARS) {
+        if (isLimited && text.length() > JsonTree.MAX_NUMBER_CHARS) {
             throw new InvalidJsonException(path, "must have at most " + JsonTree.MAX_NUMBER_CHARS + " characters");
         }
         try {
             BigDecimal decimal = new BigDecimal(text);
-            if (Math.abs((long) decimal.scale()) <= MAX_SCALE) {
+            if (!isLimited || Math.abs((long) decimal.scale()) <= MAX_SCALE) {
                 return decimal;
             }
         } catch (NumberFormatException exponentOverflows) {

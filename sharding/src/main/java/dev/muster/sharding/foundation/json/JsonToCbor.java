@@ -100,8 +100,8 @@ final class JsonToCbor {
                 out.writeBoolean(flag);
             }
             case BYTE, SHORT, INT, LONG -> out.writeNumber(JsonNumbers.toLong(scalar, value, path));
-            case BIG_INTEGER -> out.writeNumber(JsonNumbers.toBigInteger(value, path));
-            case BIG_DECIMAL -> out.writeNumber(JsonNumbers.toBigDecimal(value, path));
+            case BIG_INTEGER -> out.writeNumber(JsonNumbers.toBigInteger(value, isStrict, path));
+            case BIG_DECIMAL -> out.writeNumber(JsonNumbers.toBigDecimal(value, isStrict, path));
             case FLOAT -> out.writeNumber((float) JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
             case DOUBLE -> out.writeNumber(JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
             case BYTES -> out.writeBinary(decodeBase64(requireText(scalar, value, path), path));

@@ -89,6 +89,13 @@ class JsonRulesTest {
     }
 
     @Test
+    void a_reply_may_have_a_longer_number_than_a_request() {
+        Output output = new Output(1, 0, new BigDecimal("1.003").pow(400), 0, null, Optional.empty());
+
+        assertThat(CODEC.readReply(CODEC.writeReply(output))).isEqualTo(output);
+    }
+
+    @Test
     void a_reply_may_have_unknown_and_missing_fields() {
         assertThat(CODEC.readReply("{\"safe\":1,\"added\":[]}".getBytes(UTF_8)))
                 .isEqualTo(new Output(1, 0, null, 0, null, Optional.empty()));
