@@ -13,8 +13,6 @@
 
   <properties>
     <muster.module>dev.muster.runtime</muster.module>
-    <!-- Keep this equal to the version that the Cassandra driver depends on. -->
-    <netty.version>4.1.130.Final</netty.version>
   </properties>
 
   <dependencies>
@@ -71,11 +69,10 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-sharding</artifactId>
     </dependency>
-    <!-- The HTTP API's own server, which is loaded only by a node that has an API port. -->
+    <!-- The HTTP server, which is loaded only by a node that has a web port or an API port. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http</artifactId>
-      <version>${netty.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

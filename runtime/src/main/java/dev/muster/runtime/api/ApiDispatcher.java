@@ -5,6 +5,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.memory.ExpectedResponses;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.runtime.web.RetryStream;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -103,6 +104,16 @@ public final class ApiDispatcher implements AutoCloseable {
         return access.addCorsHeaders(refuse(problem), caller);
     }
 
+    /** Replaces a temporary refusal of a watch with a stream that makes a browser reconnect. */
+    private static ApiResponse keepWatchAlive(ApiResponse response, ApiRequest request) {
+        return RetryStream.replaces(
+                        response.status(),
+                        request.method(),
+                        request.caller().header("Accept").orElse(null))
+                ? response.toRetryStream()
+                : response;
+    }
+
     /** Counts a response if it opens a watch, and returns it. */
     public ApiResponse countIfWatch(ApiResponse response) {
         if (response.events() != null) {
@@ -133,6 +144,10 @@ public final class ApiDispatcher implements AutoCloseable {
      *     cannot pile up in front of it
      */
     public CompletionStage<ApiResponse> dispatch(ApiRequest request, Executor encoder) {
+        return dispatchCall(request, encoder).thenApply(response -> keepWatchAlive(response, request));
+    }
+
+    private CompletionStage<ApiResponse> dispatchCall(ApiRequest request, Executor encoder) {
         Caller caller = request.caller();
         int bodyBytes = request.body().length;
         InetAddress address = caller.address().orElse(null);
@@ -270,6 +285,7 @@ public final class ApiDispatcher implements AutoCloseable {
                         return CompletableFuture.supplyAsync(() -> operation.toResponse(reply), encoder);
                     });
                 })
+                .exceptionally(failure -> refuse(operation.toProblem(failure)))
                 .whenComplete((response, failure) -> reservation.release());
     }
 

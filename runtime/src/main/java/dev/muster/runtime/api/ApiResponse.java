@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.runtime.web.RetryStream;
 import dev.muster.runtime.web.ServerSentEvents;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -45,6 +46,12 @@ public record ApiResponse(
     static ApiResponse problem(int status, String document) {
         return new ApiResponse(status, COMMON_HEADERS, document.getBytes(StandardCharsets.UTF_8), null)
                 .with("Content-Type", "application/problem+json");
+    }
+
+    /** Returns this problem as a stream that has the document in a comment, and ends at once. */
+    ApiResponse toRetryStream() {
+        return new ApiResponse(200, headers, RetryStream.body(new String(body, StandardCharsets.UTF_8)), null)
+                .with("Content-Type", RetryStream.MEDIA_TYPE);
     }
 
     ApiResponse with(String name, String value) {

@@ -41,6 +41,11 @@ record Operation(Class<?> type, RequestJson json, @Nullable EventEncoding watchE
                 || Workflow.class.isAssignableFrom(type);
     }
 
+    /** Converts the failure of a request that has been sent. */
+    ApiProblem toProblem(Throwable failure) {
+        return ApiProblem.ofSent(failure);
+    }
+
     ApiResponse toResponse(@Nullable Object reply) {
         return json.replyShape() == ValueShape.Scalar.VOID
                 ? ApiResponse.noContent()

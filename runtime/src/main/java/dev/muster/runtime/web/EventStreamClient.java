@@ -185,7 +185,7 @@ final class EventStreamClient implements Flow.Subscriber<ServerSentEvent> {
         try {
             events = route.source().open(request);
         } catch (Throwable thrown) {
-            WebResponse refusal = HttpCall.toErrorResponse(thrown, request);
+            WebResponse refusal = ErrorResponses.of(thrown, request);
             Thread.interrupted(); // A write from an interrupted thread would close the connection.
             send(refusal);
             return false;

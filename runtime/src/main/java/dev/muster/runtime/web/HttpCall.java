@@ -1,10 +1,8 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.runtime.memory.UnsentResponses;
-import dev.muster.sharding.Overloaded;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,11 +14,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The processing of one HTTP request, independent of the server that received it. The request is first
@@ -30,7 +25,6 @@ final class HttpCall {
     /** A response is written in slices, which shows whether its client is reading. */
     private static final int SLICE_BYTES = 16 << 10;
 
-    private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DRAINED_BYTES = 1024 * 1024;
 
     /** The body as text, which takes up to two bytes for each of its own. */
@@ -296,30 +290,8 @@ final class HttpCall {
         try {
             return Objects.requireNonNull(handler.handle(request), "the handler returned null");
         } catch (Throwable e) {
-            return toErrorResponse(e, request);
+            return ErrorResponses.of(e, request);
         }
-    }
-
-    /** Returns the response for what a handler has thrown. */
-    static WebResponse toErrorResponse(Throwable thrown, WebRequest request) {
-        if (thrown instanceof HttpProblem problem) {
-            return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
-        } else if (thrown instanceof IllegalArgumentException) {
-            return WebResponse.problem(400, String.valueOf(thrown.getMessage()));
-        } else if (thrown instanceof Overloaded || isWrappedOverload(thrown)) {
-            // No outcome is stated, because the handler may have changed something before this ask.
-            return WebResponse.problem(503, "the service is overloaded").with("Retry-After", "1");
-        } else if (thrown instanceof InterruptedException) {
-            Thread.currentThread().interrupt();
-            return WebResponse.problem(503, "the node is closing");
-        }
-        LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
-        return WebResponse.problem(500, "the request failed; see the node's log for the cause");
-    }
-
-    private static boolean isWrappedOverload(Throwable thrown) {
-        return (thrown instanceof CompletionException || thrown instanceof ExecutionException)
-                && thrown.getCause() instanceof Overloaded;
     }
 
     /**

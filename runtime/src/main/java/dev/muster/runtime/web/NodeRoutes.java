@@ -1,6 +1,11 @@
 package dev.muster.runtime.web;
 
 import dev.muster.runtime.memory.HttpMemory;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
 
 /** Gives a node the features of {@link Routes} that are not public API. */
 public final class NodeRoutes {
@@ -9,6 +14,20 @@ public final class NodeRoutes {
     /** Returns an empty table whose {@linkplain Routes#withToken protected routes} require the token. */
     public static Routes create(WebToken token, HttpMemory memory) {
         return new Routes(token, memory);
+    }
+
+    /**
+     * Like {@link WebServer#start}, but with TLS.
+     *
+     * @param tls creates the engine for each connection; null for plain HTTP
+     */
+    public static WebServer startServer(
+            String host, int port, List<String> names, Routes routes, @Nullable Supplier<SSLEngine> tls)
+            throws IOException {
+        if (tls != null) {
+            throw new IOException("the web server does not support TLS");
+        }
+        return WebServer.start(host, port, names, routes);
     }
 
     /**
