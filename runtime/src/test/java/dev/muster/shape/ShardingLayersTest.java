@@ -29,6 +29,7 @@ class ShardingLayersTest {
             foundation.observation:  foundation.codec
             foundation.threads:      foundation.codec
             foundation.request:      foundation.codec foundation.memory foundation.observation foundation.threads
+            foundation.request:      spi.RejectionCodes
             foundation.watch:        foundation.codec foundation.memory foundation.request
             foundation.subscription: foundation.codec foundation.memory
             foundation.subscription: foundation.request foundation.threads foundation.watch
@@ -64,14 +65,14 @@ class ShardingLayersTest {
             runtime:                bridge bridge.startup cluster.placement cluster.release
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
-            runtime.api:            foundation.json foundation.schema
+            runtime.api:            foundation.json foundation.schema spi.RejectionCodes
             runtime.consumer:       testkit.simulation
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            testkit.simulation
             runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
-            client:                 bridge.RequestJson foundation.json foundation.schema
+            client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             micrometer:             foundation.observation
             spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
             spring:                 testkit.simulation.CurrentSimulation

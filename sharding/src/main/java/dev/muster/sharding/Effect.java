@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.spi.RejectionCodes;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +22,23 @@ public sealed interface Effect<R> {
 
     /**
      * Fails the request with {@link RequestRejected} and leaves the state unchanged. Created by {@link Entity#reject}.
+     *
+     * @param reason the message for the caller
+     * @param code the value of {@link RequestRejected#code()}; null if the rejection has none
      */
-    record Reject<R>(String reason) implements Effect<R> {}
+    record Reject<R>(String reason, @Nullable String code) implements Effect<R> {
+        /** Creates the effect, and throws {@link IllegalArgumentException} if the code is not valid. */
+        public Reject {
+            if (code != null) {
+                RejectionCodes.requireValid(code);
+            }
+        }
+
+        /** Creates a rejection without a code. */
+        public Reject(String reason) {
+            this(reason, null);
+        }
+    }
 
     /** Acknowledges a request whose reply type is {@code Void}. Created by {@link Entity#done}. */
     record Done() implements Effect<Void> {}

@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.spi.EntityRuntime;
+import dev.muster.sharding.spi.RejectionCodes;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -168,6 +169,23 @@ public abstract class Entity<E extends Entity<E>> {
      */
     protected final <R> Effect<R> reject(String reason) {
         return new Effect.Reject<>(reason);
+    }
+
+    /**
+     * Returns an effect that rejects the request with a code and leaves the stored state unchanged. Programs decide by
+     * the code, so the reason can be reworded, and the HTTP API can map the code to a status.
+     *
+     * <pre>{@code
+     * on(Get.class, get -> state().exists() ? reply(state()) : reject("not-found", "There is no such order."));
+     * }</pre>
+     *
+     * @param code the value of {@link RequestRejected#code()}: 1 to 64 ASCII letters, digits, dots, hyphens or
+     *     underscores
+     * @param reason the message of the {@link RequestRejected} that the caller gets
+     * @throws IllegalArgumentException if the code has another form
+     */
+    protected final <R> Effect<R> reject(String code, String reason) {
+        return new Effect.Reject<>(reason, RejectionCodes.requireValid(code));
     }
 
     /**

@@ -47,7 +47,7 @@ public abstract sealed class EntityException extends RuntimeException
     public static EntityException of(FailureReason reason, RequestOutcome outcome, String message) {
         Objects.requireNonNull(outcome, "outcome");
         return switch (reason) {
-            case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> new RequestRejected(reason, outcome, message);
+            case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> new RequestRejected(reason, outcome, message, null);
             case KEY_EXPIRED -> new RequestForgotten(reason, outcome, message);
             case OVERLOADED -> new Overloaded(reason, outcome, message);
             case UNAVAILABLE, OVERTAKEN -> new NotOwner(reason, outcome, message);

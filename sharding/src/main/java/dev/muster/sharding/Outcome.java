@@ -82,4 +82,9 @@ public final class Outcome<R> {
     public Optional<String> rejection() {
         return failure instanceof RequestRejected ? Optional.ofNullable(failure.getMessage()) : Optional.empty();
     }
+
+    /** Returns the code if the entity rejected the request with one, and otherwise empty. */
+    public Optional<String> rejectionCode() {
+        return failure instanceof RequestRejected rejected ? rejected.code() : Optional.empty();
+    }
 }

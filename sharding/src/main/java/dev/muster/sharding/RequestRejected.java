@@ -1,12 +1,15 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.spi.RejectionCodes;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indicates that the entity's handler rejected the request with {@link Entity#reject}. The state is unchanged, and
- * {@link #getMessage()} returns the reason that the handler gave.
+ * Indicates that the entity's handler rejected the request with {@link Entity#reject(String)}. The state is unchanged, and
+ * {@link #getMessage()} returns the reason that the handler gave. If the handler also gave a {@link #code()}, callers
+ * can use it to distinguish rejections without examining the text.
  *
  * <p>A workflow's {@linkplain Workflow#call call} to an external service fails with this exception to signal that the
  * service rejected it and did nothing.
@@ -21,9 +24,11 @@ public final class RequestRejected extends EntityException {
      */
     private static final Pattern APPENDED_WORKFLOW_STATUS = Pattern.compile(": WorkflowStatus\\[phase=[A-Z]+, step=");
 
+    private final @Nullable String code;
+
     /** Creates an exception whose message is the reason for the rejection. */
     public RequestRejected(String message) {
-        super(FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message);
+        this(FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message, null);
     }
 
     /**
@@ -32,10 +37,31 @@ public final class RequestRejected extends EntityException {
      */
     public RequestRejected(String message, Throwable cause) {
         super(FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message, cause);
+        this.code = null;
     }
 
-    RequestRejected(FailureReason reason, RequestOutcome outcome, String message) {
+    RequestRejected(FailureReason reason, RequestOutcome outcome, String message, @Nullable String code) {
         super(reason, outcome, message);
+        this.code = code;
+    }
+
+    /**
+     * Creates an exception with a code and the reason for the rejection.
+     *
+     * @param code 1 to 64 ASCII letters, digits, dots, hyphens or underscores, such as {@code sold-out}
+     * @throws IllegalArgumentException if the code has another form
+     */
+    public static RequestRejected withCode(String code, String message) {
+        return new RequestRejected(
+                FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message, RejectionCodes.requireValid(code));
+    }
+
+    /**
+     * Returns the code that the handler passed to {@link Entity#reject(String, String)}. It is empty if the handler gave
+     * none, or if the rejection has passed through a node that runs a release of Muster without codes.
+     */
+    public Optional<String> code() {
+        return Optional.ofNullable(code);
     }
 
     /** Returns the part of a rejection's reason that callers outside the application may see. */

@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.spi.RejectionCodes;
 import dev.muster.sharding.spi.WaitingReplies;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +51,17 @@ public final class Waiting<R> {
      * @param reason the message of the {@link RequestRejected} that each caller gets
      */
     public void rejectAll(String reason) {
-        replies.rejectAll(reason);
+        replies.rejectAll(null, reason);
+    }
+
+    /**
+     * Rejects all waiting requests as {@link #rejectAll(String)} does, with a code.
+     *
+     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#reject(String, String)}
+     * @throws IllegalArgumentException if the code is not valid
+     */
+    public void rejectAll(String code, String reason) {
+        replies.rejectAll(RejectionCodes.requireValid(code), reason);
     }
 
     /** Returns the number of waiting requests. */

@@ -15,6 +15,7 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.sharding.spi.RejectionCodes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -146,7 +147,12 @@ record Failure(Kind kind, RuntimeException exception) {
                 }
                 return unknown(Kind.UNCONFIRMED, clause);
             } else if (type == ProblemType.REJECTED) {
-                return new Failure(Kind.FINAL_FOR_KEY, new RequestRejected(detail));
+                String code = problem.path("code").textValue();
+                return new Failure(
+                        Kind.FINAL_FOR_KEY,
+                        RejectionCodes.isValid(code)
+                                ? RequestRejected.withCode(code, detail)
+                                : new RequestRejected(detail));
             } else if (type == ProblemType.KEY_REUSED) {
                 return new Failure(
                         Kind.FINAL, EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.NOT_APPLIED, detail));

@@ -4,15 +4,20 @@ import dev.muster.runtime.web.HttpProblem;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.RequestJson;
+import dev.muster.sharding.spi.RejectionCodes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -38,6 +43,10 @@ import org.jspecify.annotations.Nullable;
 public final class Api {
     private static final Pattern ORIGIN = Pattern.compile("https?://([a-z0-9_.-]+|\\[[0-9a-f:.]+])(:[0-9]+)?");
 
+    /** For any other status, clients, gateways or earlier releases of ctl would report a temporary or unknown failure. */
+    private static final List<Integer> REJECTION_STATUSES = List.of(400, 403, 404, 409, 422);
+
+    private final Map<String, Integer> rejectionStatuses = new TreeMap<>();
     private final List<Exposure> exposures = new ArrayList<>();
     private final Set<String> origins = new LinkedHashSet<>();
     private @Nullable Function<Caller, Optional<String>> authenticator;
@@ -97,6 +106,33 @@ public final class Api {
         add(type, Workflow.<W, P>end().getClass(), false);
         for (Class<?> signal : signals) {
             add(type, signal, false);
+        }
+        return this;
+    }
+
+    /**
+     * Sets the HTTP status of the {@linkplain RequestRejected#code() rejections with a code}. Other rejections have
+     * status 409. The problem's {@code type} remains {@code urn:muster:problem:rejected}.
+     *
+     * <pre>{@code
+     * api.rejectionStatus("not-found", 404).rejectionStatus("invalid-amount", 422);
+     * }</pre>
+     *
+     * <p>The status also applies to a rejection that a route of this node or a Spring controller does not catch.
+     *
+     * @param status 400, 403, 404, 409 or 422
+     * @throws IllegalArgumentException if the code or the status is not valid, or the code already has another status
+     */
+    public Api rejectionStatus(String code, int status) {
+        RejectionCodes.requireValid(code);
+        if (!REJECTION_STATUSES.contains(status)) {
+            throw new IllegalArgumentException("the status of the rejection [" + code + "] must be one of "
+                    + REJECTION_STATUSES + ", was " + status);
+        }
+        Integer earlier = rejectionStatuses.putIfAbsent(code, status);
+        if (earlier != null && earlier != status) {
+            throw new IllegalArgumentException(
+                    "the rejection [" + code + "] cannot have both status " + earlier + " and status " + status);
         }
         return this;
     }
@@ -169,6 +205,10 @@ public final class Api {
     public Api describedAs(String title, String version) {
         info = new Info(Objects.requireNonNull(title, "title"), Objects.requireNonNull(version, "version"));
         return this;
+    }
+
+    Map<String, Integer> rejectionStatuses() {
+        return Collections.unmodifiableMap(new TreeMap<>(rejectionStatuses));
     }
 
     Info info() {

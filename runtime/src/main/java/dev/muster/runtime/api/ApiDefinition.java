@@ -26,6 +26,7 @@ public final class ApiDefinition {
     private final AccessPolicy access;
     private final int maxMessageBytes;
     private final Api.Info info;
+    private final Map<String, Integer> rejectionStatuses;
 
     /** The operations by {@code TYPE/REQUEST}. */
     private final SortedMap<String, Operation> operations = new TreeMap<>();
@@ -35,6 +36,7 @@ public final class ApiDefinition {
         this.settings = settings;
         this.access = api.accessPolicy();
         this.info = api.info();
+        this.rejectionStatuses = api.rejectionStatuses();
         if (settings.port() >= 0
                 && !access.isOpen()
                 && !HostName.of(settings.host()).isLoopback()) {
@@ -52,7 +54,7 @@ public final class ApiDefinition {
                             "the API has two requests named " + key + "; rename yours with @Wire");
                 }
                 if (other == null || exposure.isQuery()) {
-                    operations.put(key, Operation.of(exposure.type(), json, exposure.isQuery()));
+                    operations.put(key, Operation.of(exposure.type(), json, exposure.isQuery(), rejectionStatuses));
                 }
             }
         }
@@ -114,6 +116,11 @@ public final class ApiDefinition {
 
     public ApiSettings settings() {
         return settings;
+    }
+
+    /** Returns the statuses that the application has given to the codes of rejections, ordered by code. */
+    public Map<String, Integer> rejectionStatuses() {
+        return rejectionStatuses;
     }
 
     Api.Info info() {

@@ -7,8 +7,10 @@ import dev.muster.runtime.web.Json;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
 import dev.muster.sharding.foundation.json.ProblemType;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
@@ -23,6 +25,8 @@ public final class ApiProblem extends RuntimeException {
             "The request may or may not have taken effect. Retry it only with the same Idempotency-Key.";
 
     private final ProblemType type;
+    private final int status;
+    private final String code;
     private final String field;
     private final boolean isOutcomeUnknown;
 
@@ -31,8 +35,15 @@ public final class ApiProblem extends RuntimeException {
     }
 
     private ApiProblem(ProblemType type, String detail, String field, boolean isOutcomeUnknown) {
+        this(type, type.status(), "", detail, field, isOutcomeUnknown);
+    }
+
+    private ApiProblem(
+            ProblemType type, int status, String code, String detail, String field, boolean isOutcomeUnknown) {
         super(Unicode.abbreviate(detail, MAX_DETAIL_CHARS), null, false, false);
         this.type = type;
+        this.status = status;
+        this.code = code;
         this.field = field;
         this.isOutcomeUnknown = isOutcomeUnknown;
     }
@@ -84,9 +95,23 @@ public final class ApiProblem extends RuntimeException {
      * exceptions, so it is only logged, unless it is a rejection, which an entity writes for its caller.
      */
     static ApiProblem ofSent(Throwable thrown) {
+        return ofSent(thrown, Map.of());
+    }
+
+    static ApiProblem ofSent(Throwable thrown, Map<String, Integer> rejectionStatuses) {
         Throwable failure = unwrap(thrown);
         if (failure instanceof ApiProblem problem) {
             return problem;
+        } else if (failure instanceof RequestRejected rejected
+                && rejected.code().isPresent()) {
+            String code = rejected.code().get();
+            return new ApiProblem(
+                    ProblemType.REJECTED,
+                    rejectionStatuses.getOrDefault(code, ProblemType.REJECTED.status()),
+                    code,
+                    rejected.safeMessage(),
+                    "",
+                    false);
         } else if (failure instanceof EntityException typed) {
             return ofEntityFailure(typed);
         }
@@ -158,14 +183,14 @@ public final class ApiProblem extends RuntimeException {
     /** Returns the RFC 9457 problem document, on one line. */
     String toJson() {
         return "{\"type\":" + Json.quote(type.uri()) + ",\"title\":" + Json.quote(type.title()) + ",\"status\":"
-                + type.status()
+                + status + (code.isEmpty() ? "" : ",\"code\":" + Json.quote(code))
                 + ",\"detail\":" + Json.quote(String.valueOf(getMessage())) + ",\"outcome\":"
                 + Json.quote(ProblemType.outcomeText(isOutcomeUnknown))
                 + (field.isEmpty() ? "" : ",\"field\":" + Json.quote(field)) + "}";
     }
 
     public ApiResponse toResponse() {
-        ApiResponse response = ApiResponse.problem(type.status(), toJson());
+        ApiResponse response = ApiResponse.problem(status, toJson());
         return switch (type) {
             case OVERLOADED, UNAVAILABLE -> response.with("Retry-After", "1");
             case UNAUTHENTICATED -> response.with("WWW-Authenticate", "Bearer");

@@ -7,6 +7,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +15,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param watchEncoding encodes the events of a watch; null unless the request is exposed as a query
  */
-record Operation(Class<?> type, RequestJson json, @Nullable EventEncoding watchEncoding) {
-    static Operation of(Class<?> type, RequestJson json, boolean isQuery) {
+record Operation(
+        Class<?> type,
+        RequestJson json,
+        @Nullable EventEncoding watchEncoding,
+        Map<String, Integer> rejectionStatuses) {
+    static Operation of(Class<?> type, RequestJson json, boolean isQuery, Map<String, Integer> rejectionStatuses) {
         if (isQuery && json.replyShape() == ValueShape.Scalar.VOID) {
             throw new IllegalArgumentException(json.name() + " of " + json.typeName()
                     + " has no reply to watch; list it in expose(...) instead of exposeQueries(...)");
@@ -26,8 +31,10 @@ record Operation(Class<?> type, RequestJson json, @Nullable EventEncoding watchE
                 isQuery
                         ? new EventEncoding(
                                 reply -> new String(json.writeReply(reply), StandardCharsets.UTF_8),
-                                failure -> ApiProblem.ofSent(failure).toJson())
-                        : null);
+                                failure -> ApiProblem.ofSent(failure, rejectionStatuses)
+                                        .toJson())
+                        : null,
+                rejectionStatuses);
     }
 
     boolean isWatchable() {
@@ -43,7 +50,7 @@ record Operation(Class<?> type, RequestJson json, @Nullable EventEncoding watchE
 
     /** Converts the failure of a request that has been sent. */
     ApiProblem toProblem(Throwable failure) {
-        return ApiProblem.ofSent(failure);
+        return ApiProblem.ofSent(failure, rejectionStatuses);
     }
 
     ApiResponse toResponse(@Nullable Object reply) {

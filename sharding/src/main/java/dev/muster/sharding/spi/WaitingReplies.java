@@ -12,7 +12,7 @@ public interface WaitingReplies {
 
     void replyAll(@Nullable Object value);
 
-    void rejectAll(String reason);
+    void rejectAll(@Nullable String code, String reason);
 
     int size();
 }

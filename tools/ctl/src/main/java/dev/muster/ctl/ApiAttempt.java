@@ -44,14 +44,17 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
         String name = problem.path("type").asText().substring(PROBLEM_PREFIX.length());
         CtlExitCode exitCode = !problem.path("outcome").asText().equals("not-applied")
                 ? CtlExitCode.OUTCOME_UNKNOWN
-                : switch (status) {
-                    case 409, 422 -> CtlExitCode.FAILURE;
-                    case 400, 404, 413, 415, 431 -> CtlExitCode.USAGE_ERROR;
-                    case 401, 403 -> CtlExitCode.ACCESS_DENIED;
-                    default -> CtlExitCode.UNAVAILABLE;
-                };
+                : name.equals("rejected") // The application chooses the status of a rejection.
+                        ? CtlExitCode.FAILURE
+                        : switch (status) {
+                            case 409, 422 -> CtlExitCode.FAILURE;
+                            case 400, 404, 413, 415, 431 -> CtlExitCode.USAGE_ERROR;
+                            case 401, 403 -> CtlExitCode.ACCESS_DENIED;
+                            default -> CtlExitCode.UNAVAILABLE;
+                        };
+        String code = problem.hasNonNull("code") ? " (" + problem.path("code").asText() + ")" : "";
         return new ApiAttempt(
-                exitCode, name + ": " + problem.path("detail").asText(), TRANSIENT_PROBLEMS.contains(name));
+                exitCode, name + code + ": " + problem.path("detail").asText(), TRANSIENT_PROBLEMS.contains(name));
     }
 
     /** A proxy may serve its own page, with any status, after it has forwarded the request. */

@@ -1,5 +1,9 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -18,8 +22,24 @@ public sealed interface BehaviorOutput {
         }
     }
 
-    /** Rejects the current request with the reason that the handler gave. */
-    record Reject(String reason) implements BehaviorOutput {
+    /** Rejects the current request with the code, if any, and the reason that the handler gave. */
+    record Reject(@Nullable String code, String reason) implements BehaviorOutput {
+        public Reject(String reason) {
+            this(null, reason);
+        }
+
+        public EncodedReply toReply() {
+            return FailureCodec.rejected(code, reason);
+        }
+
+        public void sendTo(ReplyTo caller) {
+            if (code == null) {
+                caller.fail(ReplyStatus.REJECTED, reason); // A local caller gets the reason in full.
+            } else {
+                caller.replyEncoded(toReply());
+            }
+        }
+
         @Override
         public void dispatchTo(Handler handler) {
             handler.onReject(this);

@@ -2,7 +2,6 @@ package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
-import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -74,8 +73,8 @@ public final class DeferredReplies {
         }
 
         @Override
-        public void reject(String reason) {
-            complete(waiting -> waiting.replyTo().fail(ReplyStatus.REJECTED, reason));
+        public void reject(@Nullable String code, String reason) {
+            complete(waiting -> new BehaviorOutput.Reject(code, reason).sendTo(waiting.replyTo()));
         }
 
         @Override

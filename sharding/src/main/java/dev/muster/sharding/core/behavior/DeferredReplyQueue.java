@@ -22,7 +22,7 @@ public final class DeferredReplyQueue implements WaitingReplies {
     public interface Caller {
         void reply(@Nullable Object value);
 
-        void reject(String reason);
+        void reject(@Nullable String code, String reason);
 
         /** Fails the request as overloaded, because it was evicted from a full queue. */
         void failOverloaded();
@@ -58,8 +58,8 @@ public final class DeferredReplyQueue implements WaitingReplies {
 
     /** Rejects all waiting callers and empties the queue. */
     @Override
-    public void rejectAll(String reason) {
-        completeAll(caller -> caller.reject(reason));
+    public void rejectAll(@Nullable String code, String reason) {
+        completeAll(caller -> caller.reject(code, reason));
     }
 
     @Override

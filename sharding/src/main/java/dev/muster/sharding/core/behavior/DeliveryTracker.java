@@ -360,7 +360,7 @@ public final class DeliveryTracker {
 
     private EncodedReply toStoredReply(Class<?> request, BehaviorOutput output) {
         if (output instanceof BehaviorOutput.Reject reject) {
-            return EncodedReply.failure(ReplyStatus.REJECTED, reject.reason());
+            return reject.toReply();
         }
         if (output instanceof BehaviorOutput.Reply reply) {
             return EncodedReply.success(protocol.encodeStoredReply(request, reply.value()));

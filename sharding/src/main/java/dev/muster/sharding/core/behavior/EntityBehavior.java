@@ -487,8 +487,8 @@ public final class EntityBehavior {
             return List.of(new BehaviorOutput.Reply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
-            return List.of(
-                    new BehaviorOutput.Reject(Objects.requireNonNullElse(reject.reason(), "no reason was given")));
+            return List.of(new BehaviorOutput.Reject(
+                    reject.code(), Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }
         if (effect instanceof Effect.Done) {
             return List.of(new BehaviorOutput.Reply(null));

@@ -13,9 +13,12 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 
@@ -66,7 +69,7 @@ public final class DeliveryRecordCodec {
 
     /**
      * Puts the key's fingerprint into the field that the reply does not use: the text of a success, or the value of a
-     * rejection. Earlier releases ignore that field, and preserve it when they store the reply again.
+     * rejection, after its code. Earlier releases ignore that field, and preserve it when they store the reply again.
      */
     private static EncodedReply embedFingerprint(StoredReply storedReply) {
         RequestFingerprint fingerprint = storedReply.key().fingerprint();
@@ -74,10 +77,23 @@ public final class DeliveryRecordCodec {
         if (fingerprint == null) {
             return answer;
         }
-        return answer.status() == ReplyStatus.SUCCESS
-                ? new EncodedReply(
-                        answer.status(), Base64.getEncoder().encodeToString(fingerprint.toBytes()), answer.value())
-                : new EncodedReply(answer.status(), answer.text(), new Cbor(fingerprint.toBytes()));
+        byte[] embedded = fingerprint.toBytes();
+        if (answer.status() == ReplyStatus.SUCCESS) {
+            return new EncodedReply(answer.status(), Base64.getEncoder().encodeToString(embedded), answer.value());
+        }
+        Cbor code = withoutFingerprint(answer).value();
+        ByteBuffer value = ByteBuffer.allocate(code.size() + embedded.length)
+                .put(code.bytes())
+                .put(embedded);
+        return new EncodedReply(answer.status(), answer.text(), new Cbor(value.array()));
+    }
+
+    private static EncodedReply withoutFingerprint(EncodedReply answer) {
+        return switch (answer.status()) {
+            case SUCCESS -> EncodedReply.success(answer.value());
+            case REJECTED -> FailureCodec.rejected(FailureCodec.decodeCode(answer.value()), answer.text());
+            default -> EncodedReply.failure(answer.status(), answer.text());
+        };
     }
 
     /** Reverses {@link #embedFingerprint}. A field that holds anything else is left as it is. */
@@ -87,12 +103,14 @@ public final class DeliveryRecordCodec {
         if (isSuccess && answer.text().isEmpty()) {
             return stored;
         }
+        EncodedReply plain = withoutFingerprint(answer);
+        byte[] value = answer.value().bytes();
         RequestFingerprint fingerprint;
         try {
             fingerprint = RequestFingerprint.fromBytes(
                     isSuccess
                             ? Base64.getDecoder().decode(answer.text())
-                            : answer.value().bytes());
+                            : Arrays.copyOfRange(value, plain.value().size(), value.length));
         } catch (IllegalArgumentException notBase64) {
             return stored;
         }
@@ -100,12 +118,7 @@ public final class DeliveryRecordCodec {
             return stored;
         }
         return new StoredReply(
-                stored.key().withFingerprint(fingerprint),
-                stored.requestName(),
-                stored.repliedAtMillis(),
-                isSuccess
-                        ? EncodedReply.success(answer.value())
-                        : EncodedReply.failure(answer.status(), answer.text()));
+                stored.key().withFingerprint(fingerprint), stored.requestName(), stored.repliedAtMillis(), plain);
     }
 
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {

@@ -534,9 +534,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     public void onReject(BehaviorOutput.Reject output) {
         endObservation(Result.REJECTED, null);
         if (hasAttemptTimedOut()) {
-            shareOutcome(requestType -> EncodedReply.failure(ReplyStatus.REJECTED, output.reason()));
+            shareOutcome(requestType -> output.toReply());
         }
-        finishCurrentInput().fail(ReplyStatus.REJECTED, output.reason());
+        output.sendTo(finishCurrentInput());
     }
 
     /** A stored message is not affected, because its reply stays in the inbox until its sender has received it. */

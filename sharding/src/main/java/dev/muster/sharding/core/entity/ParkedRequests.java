@@ -319,8 +319,8 @@ final class ParkedRequests {
         }
 
         @Override
-        public void reject(String reason) {
-            complete(null, EncodedReply.failure(ReplyStatus.REJECTED, reason));
+        public void reject(@Nullable String code, String reason) {
+            complete(null, FailureCodec.rejected(code, reason));
         }
 
         @Override

@@ -108,7 +108,7 @@ final class WatchedQuery {
                     ReplyStatus.ENTITY_FAILED,
                     mailbox.label() + " failed: " + RequestRejector.describeFailure(fail.cause()));
         }
-        return EncodedReply.failure(ReplyStatus.REJECTED, ((BehaviorOutput.Reject) output).reason());
+        return ((BehaviorOutput.Reject) output).toReply();
     }
 
     /** Returns whether the polling node has the latest reply, so that its poll may wait. */

@@ -7,6 +7,9 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.spi.RejectionCodes;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -24,10 +27,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each marker counts only under its own status. A handler chooses the text of a {@link ReplyStatus#REJECTED} reply,
  * so that text is never examined, and the distinctions between rejections are in the value, which a handler cannot set.
+ *
+ * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. What
+ * follows is ignored, so a stored reply can append its {@link RequestFingerprint}. Every release takes a stored value of
+ * exactly a fingerprint's size for a fingerprint, so such a value gets one byte of padding.
  */
 public final class FailureCodec {
     private static final byte KEY_REUSED = 1;
     private static final byte KEY_FROM_THE_FUTURE = 2;
+    private static final byte CODED = 3;
+    private static final int CODE_OFFSET = 2;
 
     private static final String HANDLED = "handled";
     private static final String NOTHING_DONE = "; nothing was done";
@@ -62,6 +71,33 @@ public final class FailureCodec {
     }
 
     private FailureCodec() {}
+
+    /** Encodes a handler's rejection. */
+    public static EncodedReply rejected(@Nullable String code, String text) {
+        if (code == null) {
+            return EncodedReply.failure(ReplyStatus.REJECTED, text);
+        }
+        int size = CODE_OFFSET + code.length();
+        ByteBuffer value = ByteBuffer.allocate(size == RequestFingerprint.BYTES ? size + 1 : size)
+                .put(CODED)
+                .put((byte) code.length())
+                .put(code.getBytes(StandardCharsets.US_ASCII));
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(value.array()));
+    }
+
+    /** Returns the code in the value of a rejection, or null if it has none or a malformed one. */
+    public static @Nullable String decodeCode(Cbor value) {
+        byte[] bytes = value.bytes();
+        if (bytes.length <= CODE_OFFSET || bytes.length == RequestFingerprint.BYTES || bytes[0] != CODED) {
+            return null;
+        }
+        int length = Byte.toUnsignedInt(bytes[1]);
+        if (length > bytes.length - CODE_OFFSET) {
+            return null;
+        }
+        String code = new String(bytes, CODE_OFFSET, length, StandardCharsets.US_ASCII);
+        return RejectionCodes.isValid(code) ? code : null;
+    }
 
     public static EncodedReply keyReused(String text) {
         return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {KEY_REUSED}));
@@ -126,7 +162,7 @@ public final class FailureCodec {
     private static RequestFailure decode(ReplyStatus status, String text, Cbor value) {
         return switch (status) {
             case SUCCESS -> throw new AssertionError("SUCCESS is not a failure: " + text);
-            case REJECTED -> new RequestFailure(decodeRejection(value), NOT_APPLIED, text, null);
+            case REJECTED -> new RequestFailure(decodeRejection(value), NOT_APPLIED, text, null, decodeCode(value));
             case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
             case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
             case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);

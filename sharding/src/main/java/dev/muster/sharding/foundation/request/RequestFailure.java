@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.request;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,15 +11,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param message the text for the log; no decision depends on it
  * @param notice not null if the failure is addressed to the sender's outbox
+ * @param code not null if the handler rejected the request with a code
  */
 public record RequestFailure(
         FailureReason reason,
         RequestOutcome outcome,
         String message,
-        @Nullable InboxNotice notice) {
+        @Nullable InboxNotice notice,
+        @Nullable String code) {
+
+    public RequestFailure(FailureReason reason, RequestOutcome outcome, String message, @Nullable InboxNotice notice) {
+        this(reason, outcome, message, notice, null);
+    }
 
     public EntityException toException() {
-        return EntityException.of(reason, outcome, message);
+        return code == null ? EntityException.of(reason, outcome, message) : RequestRejected.withCode(code, message);
     }
 
     /** Returns whether the entity has answered for all attempts with the idempotency key, and not only for one. */

@@ -6,6 +6,7 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
@@ -23,7 +24,10 @@ class StoredFingerprintTest {
         return List.of(
                 EncodedReply.success(new Cbor(new byte[24])),
                 EncodedReply.failure(ReplyStatus.REJECTED, "A".repeat(32)),
-                EncodedReply.failure(ReplyStatus.REJECTED, ""));
+                EncodedReply.failure(ReplyStatus.REJECTED, ""),
+                FailureCodec.rejected("x", "no"),
+                FailureCodec.rejected("x".repeat(22), "a code that would fill the size of a fingerprint"),
+                FailureCodec.rejected("x".repeat(64), "no"));
     }
 
     @ParameterizedTest
