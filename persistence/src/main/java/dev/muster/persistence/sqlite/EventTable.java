@@ -60,8 +60,6 @@ final class EventTable {
     /** How many events one transaction deletes. The limit exists because the transaction blocks all other writers. */
     private static final int DELETE_BATCH_SIZE = 1000;
 
-    private static final long WAYPOINT_SPACING = 2048;
-
     /** A fence epoch together with the entity's highest sequence number at that time. */
     record EventFence(long epoch, long highestSequenceNr) {
         static final EventFence NONE = new EventFence(0, 0);
@@ -278,20 +276,25 @@ final class EventTable {
     }
 
     /** Returns the ordinals of evenly spaced events from a sequence number on, by their sequence numbers. */
-    static NavigableMap<Long, Long> findWaypoints(JournalConnection db, String persistenceId, long fromSequenceNr)
-            throws SQLException {
+    static NavigableMap<Long, Long> findWaypoints(
+            JournalConnection db, String persistenceId, long fromSequenceNr, long spacing) throws SQLException {
         NavigableMap<Long, Long> waypoints = new TreeMap<>();
         try (ResultSet rows = db.query(
                 WITH_CHAIN + "SELECT sequence_nr, ordinal FROM chain WHERE is_kept AND sequence_nr % ?4 = 0",
                 persistenceId,
                 fromSequenceNr,
                 0L,
-                WAYPOINT_SPACING)) {
+                spacing)) {
             while (rows.next()) {
                 waypoints.put(rows.getLong(1), rows.getLong(2));
             }
         }
         return waypoints;
+    }
+
+    /** Returns whether a row exists and is no tombstone. */
+    static boolean isKept(JournalConnection db, long ordinal) throws SQLException {
+        return db.queryLong("SELECT count(*) FROM event WHERE ordinal = ? AND payload IS NOT NULL", ordinal) > 0;
     }
 
     /** Passes the events in a range to a consumer, in order, silently skipping deleted ones. */

@@ -164,6 +164,11 @@ public final class JournalConnection implements AutoCloseable {
         }
     }
 
+    /** Returns the driver's connection, on which tests count SQLite's work. */
+    Connection jdbc() {
+        return connection;
+    }
+
     @Override
     public void close() throws SQLException {
         connection.close();

@@ -28,6 +28,7 @@ public final class OpenJournalFile implements AutoCloseable {
 
     private final SqliteWriter writer;
     private final SqliteReaderPool readers;
+    private final PagedEventReader pagedEvents = new PagedEventReader();
     /** The number of users that have opened this store and not yet closed it. Guarded by {@link #OPEN_STORES}. */
     private int referenceCount;
 
@@ -79,6 +80,10 @@ public final class OpenJournalFile implements AutoCloseable {
 
     <T extends @Nullable Object> CompletableFuture<T> read(JournalConnection.SqlWork<T> read) {
         return readers.submit(read);
+    }
+
+    PagedEventReader pagedEvents() {
+        return pagedEvents;
     }
 
     /**

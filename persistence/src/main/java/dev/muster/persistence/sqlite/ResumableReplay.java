@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * along the chain, from which the later ones start. Thread safe.
  */
 final class ResumableReplay {
+    private static final long WAYPOINT_SPACING = 2048;
+
     private final Serialization serialization;
     private boolean hasRead;
 
@@ -40,7 +42,7 @@ final class ResumableReplay {
     synchronized Outcome read(JournalConnection db, ReplayRange range, Consumer<PersistentRepr> consumer)
             throws SQLException {
         if (hasRead && waypoints == null) {
-            waypoints = EventTable.findWaypoints(db, range.persistenceId(), range.fromSequenceNr());
+            waypoints = EventTable.findWaypoints(db, range.persistenceId(), range.fromSequenceNr(), WAYPOINT_SPACING);
         }
         hasRead = true;
         deliveredCount = 0;

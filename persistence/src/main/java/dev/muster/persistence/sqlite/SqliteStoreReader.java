@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -97,12 +98,11 @@ public final class SqliteStoreReader extends StoreReader {
     @Override
     public void replay(
             String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
-        EventTable.ReplayRange range =
-                new EventTable.ReplayRange(persistenceId, fromSequenceNr, toSequenceNr, Long.MAX_VALUE);
-        await(store.read(db -> {
-            EventTable.replaySkippingDeleted(db, serialization, range, 0, withDeadline(consumer));
-            return true;
-        }));
+        Optional<CancellationException> interruption = await(store.read(db -> Optional.ofNullable(store.pagedEvents()
+                .read(db, serialization, persistenceId, fromSequenceNr, toSequenceNr, withDeadline(consumer)))));
+        if (interruption.isPresent()) {
+            throw interruption.get();
+        }
     }
 
     @Override

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@link EventHistory} of a node. It reads through the {@link StoreView} that the runtime module supplies.
  *
- * <p>A read stops when its page is full. SQLite has no index of an entity's events, though, and finds the start of each
- * page by following links back from the newest event. Catching up there takes time quadratic in the number of pages.
+ * <p>A read stops when its page is full, by throwing a {@link CancellationException}. SQLite takes that as the sign that
+ * more pages will follow, and prepares for them.
  */
 public final class StoreEventHistory implements EventHistory, Extension {
     private static final PerSystemExtensionId<StoreEventHistory> ID =
