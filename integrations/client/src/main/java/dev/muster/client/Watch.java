@@ -8,6 +8,7 @@ import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,12 @@ final class Watch<R> implements Transport.Activity {
     /** The backoff starts over only after a stream of this length, so that streams that end at once cannot spin. */
     private static final long STABLE_STREAM_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** The second type makes a node refuse with a status and a problem, instead of the empty stream for browsers. */
+    private static final String ACCEPT = "text/event-stream, application/problem+json";
+
+    /** What a gateway returns for a wrong URL, but also while it has no route or shows a maintenance page. */
+    private static final Set<Integer> GATEWAY_DETOURS = Set.of(302, 307, 404);
+
     private final Transport transport;
     private final Target target;
     private final String pathAndQuery;
@@ -31,6 +38,12 @@ final class Watch<R> implements Transport.Activity {
 
     private Failover failover;
     private boolean hasLoggedHeaderFailure;
+
+    /** Whether any connection has delivered a reply, which proves that the URLs and the query are right. */
+    private volatile boolean hasEverReplied;
+
+    /** Since when every URL has refused the query as unknown; null if one has not. */
+    private @Nullable Long exposedNowhereSinceNanos;
 
     private @Nullable Exchange exchange;
     private boolean isDisconnected;
@@ -101,6 +114,19 @@ final class Watch<R> implements Transport.Activity {
         Future<?> unused = transport.schedule(delayNanos, this::connect);
     }
 
+    /** Behind one URL there may be nodes of two releases, so a single round of refusals proves nothing. */
+    private boolean staysExposedNowhere(long nowNanos) {
+        if (!failover.isExposedNowhere()) {
+            exposedNowhereSinceNanos = null;
+            return false;
+        }
+        if (exposedNowhereSinceNanos == null) {
+            exposedNowhereSinceNanos = nowNanos;
+        }
+        return nowNanos - exposedNowhereSinceNanos
+                >= transport.settings().askTimeout().toNanos();
+    }
+
     private final class Connection {
         private final String url;
         private final long startNanos = System.nanoTime();
@@ -109,7 +135,7 @@ final class Watch<R> implements Transport.Activity {
 
         private volatile long deadlineNanos =
                 startNanos + transport.settings().attemptTimeout().toNanos();
-        private volatile boolean hasStreamed;
+        private volatile boolean hasReplied;
         private volatile byte @Nullable [] failedEvent;
 
         private @Nullable Future<?> silenceCheck;
@@ -121,7 +147,7 @@ final class Watch<R> implements Transport.Activity {
 
         void open(HttpRequest.Builder request) {
             if (begin(stream)) {
-                request.uri(URI.create(url + pathAndQuery)).setHeader("Accept", "text/event-stream");
+                request.uri(URI.create(url + pathAndQuery)).setHeader("Accept", ACCEPT);
                 checkSilence();
                 transport.send(stream, request.build(), this::onEnd);
             }
@@ -152,15 +178,16 @@ final class Watch<R> implements Transport.Activity {
         private void onChunk(ByteBuffer chunk) throws IOException {
             deadlineNanos =
                     System.nanoTime() + transport.settings().watchIdleTimeout().toNanos();
-            if (!hasStreamed) {
-                hasStreamed = true;
-                transport.recordSuccess(url);
-            }
             parser.read(chunk);
         }
 
         private void onEvent(String name, byte[] data) {
             if (name.isEmpty()) {
+                if (!hasReplied) {
+                    hasReplied = true;
+                    hasEverReplied = true;
+                    transport.recordSuccess(url);
+                }
                 replies.offer(data);
             } else if (name.equals("failed")) {
                 failedEvent = data;
@@ -176,15 +203,16 @@ final class Watch<R> implements Transport.Activity {
             Duration age = Duration.ofNanos(System.nanoTime() - startNanos);
             Failure failure = classify(new Failure.Classifier(target, url, age), response, thrown);
             transport.recordFailure(url, failure);
-            if (hasStreamed
+            if (hasReplied
                     && age.toNanos() > STABLE_STREAM_NANOS
                     && !failure.kind().isFinal()) {
                 failover = new Failover(transport.endpoints());
+                exposedNowhereSinceNanos = null;
                 reconnectAfter(failover.nextBackoffNanos());
                 return;
             }
             long delayNanos = failover.recordFailure(url, failure.kind());
-            if (failure.kind().isFinal() || failover.isExposedNowhere()) {
+            if (failure.kind().isFinal() || staysExposedNowhere(System.nanoTime())) {
                 replies.fail(failure.exception());
             } else {
                 reconnectAfter(delayNanos);
@@ -197,11 +225,21 @@ final class Watch<R> implements Transport.Activity {
             if (problem != null) {
                 return classifier.ofFailedEvent(problem);
             } else if (response == null) {
-                return classifier.ofException(Objects.requireNonNull(thrown), hasStreamed);
+                return classifier.ofException(Objects.requireNonNull(thrown), hasReplied);
             } else if (response.isEventStream()) {
-                return new Failure(Failure.Kind.UNCONFIRMED, new NotOwner(url + " ended the watch of " + target));
+                // A stream without a reply is a refusal, so other URLs are preferred.
+                return new Failure(
+                        hasReplied ? Failure.Kind.UNCONFIRMED : Failure.Kind.UNAVAILABLE,
+                        new NotOwner(url + " ended the watch of " + target));
             }
-            return classifier.ofWatchResponse(response);
+            Failure failure = classifier.ofWatchResponse(response);
+            // A node reports the failures of the query in the stream, so no 5xx is about the query.
+            boolean isServerError = response.status() >= 500 && failure.kind().isFinal();
+            boolean isDetour = hasEverReplied
+                    && GATEWAY_DETOURS.contains(response.status())
+                    && failure.exception() instanceof CallRefused refused
+                    && refused.problemType().isEmpty();
+            return isServerError || isDetour ? new Failure(Failure.Kind.UNAVAILABLE, failure.exception()) : failure;
         }
     }
 }

@@ -21,15 +21,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("real-time")
 class WatchTest extends FakeServerFixture {
     /** Ends a chunked response properly, as a node does when it stops. */
     private static final FakeServer.Step END = chunk("");
+
+    private static final FakeServer.Step RETRY_STREAM = FakeServer.respond(
+            200,
+            "text/event-stream",
+            ": " + FakeServer.document(ProblemType.UNAVAILABLE.uri(), 503, "not-applied") + "\nretry: 900\n\n");
 
     private static final class Recorder implements Flow.Subscriber<Long> {
         final List<Long> seen = new CopyOnWriteArrayList<>();
@@ -161,7 +169,66 @@ class WatchTest extends FakeServerFixture {
     @ParameterizedTest
     @EnumSource(names = {"UNAUTHENTICATED", "NOT_EXPOSED"})
     void a_refusal_ends_the_watch(ProblemType type) throws Exception {
-        assertThat(failureOf(watch(counter(server(problem(type)).url())).ended)).isInstanceOf(CallRefused.class);
+        MusterClient.Builder builder = builder(server(problem(type)).url()).askTimeout(Duration.ofMillis(100));
+
+        assertThat(failureOf(watch(counter(builder)).ended)).isInstanceOf(CallRefused.class);
+    }
+
+    @Test
+    void a_wrong_path_on_a_gateway_ends_a_new_watch() throws Exception {
+        MusterClient.Builder builder = builder(server(page(404)).url()).askTimeout(Duration.ofMillis(100));
+
+        assertThat(failureOf(watch(counter(builder)).ended)).isInstanceOf(CallRefused.class);
+    }
+
+    @Test
+    void a_watch_waits_for_a_node_behind_the_same_url_that_exposes_its_query() throws Exception {
+        FakeServer server = server(problem(ProblemType.NOT_EXPOSED), stream("data: 1\n\n"));
+
+        Recorder recorder = watch(counter(server.url()));
+
+        waitUntil(() -> recorder.seen.contains(1L));
+    }
+
+    static Stream<Named<FakeServer.Step>> temporaryConditions() {
+        String timeout = FakeServer.document(ProblemType.TIMEOUT.uri(), 504, "unknown");
+        return Stream.concat(
+                Stream.of(200, 302, 307, 404, 408, 429, 502, 503, 504)
+                        .map(status -> Named.of("a gateway's " + status, page(status))),
+                Stream.of(
+                        Named.of("a stream for browsers to retry", RETRY_STREAM),
+                        Named.of("a truncated event", stream("data: 7").then(DROP)),
+                        Named.of("a starting node", problem(ProblemType.UNAVAILABLE)),
+                        Named.of("a later release's 507", problem("urn:muster:problem:new", 507, "not-applied")),
+                        Named.of("a timeout as an event", stream("event: failed\ndata: " + timeout + "\n\n"))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("temporaryConditions")
+    void a_watch_outlasts(FakeServer.Step condition) throws Exception {
+        FakeServer leaving = server(stream("data: 1\n\n").then(END), condition);
+        FakeServer returning = server(condition, condition, stream("data: 2\n\n"));
+
+        Recorder recorder =
+                watch(counter(builder(leaving.url(), returning.url()).askTimeout(Duration.ofMillis(1))));
+
+        waitUntil(() -> recorder.seen.contains(2L) || recorder.ended.isDone());
+        assertThat(recorder.seen).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void a_watch_backs_off_between_streams_that_refuse_it() throws Exception {
+        FakeServer server = server(RETRY_STREAM);
+        long startNanos = System.nanoTime();
+
+        watch(counter(server.url()));
+
+        waitUntil(() -> server.received().size() >= 5);
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofMillis(350));
+    }
+
+    private static FakeServer.Step page(int status) {
+        return FakeServer.respond(status, "text/html", "<h1>Back soon</h1>");
     }
 
     @Test
