@@ -1,8 +1,7 @@
 package dev.muster.runtime.web;
 
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Update;
+import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
@@ -96,10 +95,10 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         signal();
     }
 
+    /** Pages close their stream on {@code failed}, so a temporary failure only ends it, and the browser reconnects. */
     @Override
     public void onError(Throwable failure) {
-        if (!isUpstreamDone && !(failure instanceof NotOwner) && !(failure instanceof Overloaded)) {
-
+        if (!isUpstreamDone && !SubscriptionFailures.isTemporary(failure)) {
             ready.add(new ServerSentEvent(
                     null,
                     "failed",

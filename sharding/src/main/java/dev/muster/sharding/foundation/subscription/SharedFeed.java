@@ -2,9 +2,9 @@ package dev.muster.sharding.foundation.subscription;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
-import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -283,9 +283,9 @@ abstract class SharedFeed<T> {
      * owner and this node will soon run the same release.
      */
     final boolean isPermanent(Throwable failure) {
-        return failure instanceof RequestRejected
-                || failure instanceof EntityFailed
-                || (failure instanceof UnserializableMessage && !target.isRolloutInProgress());
+        return failure instanceof EntityException typed
+                && !SubscriptionFailures.isTemporary(typed)
+                && !(typed.reason() == FailureReason.UNSERIALIZABLE && target.isRolloutInProgress());
     }
 
     final void retryLater(int failureCount, Runnable attempt) {

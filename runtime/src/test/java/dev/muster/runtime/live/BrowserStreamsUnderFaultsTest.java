@@ -1,0 +1,97 @@
+package dev.muster.runtime.live;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Flow;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BrowserStreamsUnderFaultsTest {
+    /** Reconnects with the last id that it has seen, as an {@code EventSource} does. */
+    private static final class Browser {
+        private final ServerSentEvents source;
+        private final List<ServerSentEvent> events = new ArrayList<>();
+        private Recorder<ServerSentEvent> connection;
+
+        Browser(ServerSentEvents source) {
+            this.source = source;
+            this.connection = Recorder.of(source.open(null));
+        }
+
+        void reconnect() {
+            connection.subscription.cancel();
+            events.addAll(connection.elements);
+            String lastId = events.stream()
+                    .map(ServerSentEvent::id)
+                    .filter(Objects::nonNull)
+                    .reduce(null, (earlier, later) -> later);
+            connection = Recorder.of(source.open(lastId));
+        }
+
+        List<String> close() {
+            connection.subscription.cancel();
+            events.addAll(connection.elements);
+            return events.stream()
+                    .filter(event -> event.data() != null)
+                    .map(event -> event.name() == null ? event.data() : event.name() + " " + event.data())
+                    .toList();
+        }
+    }
+
+    private static Node.Builder application() {
+        return Node.named("live").entity(Tally.class, Tally::new);
+    }
+
+    @Test
+    void a_browser_that_keeps_reconnecting_gets_each_event_once_across_faults_and_an_erasure() {
+        ApplicationKit.explore(5, BrowserStreamsUnderFaultsTest::application, app -> {
+            EntityRef<Tally> tally = app.entity(Tally.class, "t");
+            Browser browser = new Browser(ServerSentEvents.of(app.eventsOf(Tally.class, "t")));
+            List<String> expected = new ArrayList<>(List.of("started {}"));
+            app.settle();
+
+            for (int generation = 0; generation < 2; generation++) {
+                app.injectFaults();
+                for (int total = 1; total <= 6; total++) {
+                    app.await(tally.once(generation + "/" + total).ask(new Tally.Add(1)));
+                    expected.add("{\"total\":" + total + "}");
+                    browser.reconnect();
+                }
+                app.stopFaults();
+                app.advance(Duration.ofSeconds(30));
+                app.await(tally.ask(new Tally.Erase()));
+                expected.add("gap {\"reason\":\"ERASED\"}");
+                browser.reconnect();
+                app.advance(Duration.ofSeconds(30));
+            }
+
+            assertThat(browser.close()).isEqualTo(expected);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OVERLOADED, 0", "UNAVAILABLE, 0", "OVERTAKEN, 0", "WRITE_FAILED, 0", "REJECTED, 1", "UNSERIALIZABLE, 1"
+    })
+    void only_a_permanent_failure_is_sent_as_failed(FailureReason reason, int failedEvents) {
+        Flow.Publisher<Long> failing = subscriber -> subscriber.onError(
+                new CompletionException(EntityException.of(reason, RequestOutcome.UNKNOWN, "on purpose")));
+
+        Browser browser = new Browser(ServerSentEvents.of(failing));
+
+        assertThat(browser.close()).hasSize(failedEvents).allMatch(event -> event.startsWith("failed"));
+    }
+}
