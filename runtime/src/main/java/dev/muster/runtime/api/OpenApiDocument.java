@@ -86,11 +86,12 @@ final class OpenApiDocument {
                     OpenApiScalars.ofType("string").put("minLength", 1),
                     "Makes a retry return the stored reply instead of running again. At most "
                             + Idempotency.MAX_KEY_CHARS + " characters; percent-encode % and all but printable ASCII.");
+            // Given the format date-time, typescript-fetch sends the result of Date.toString, which is not RFC 3339.
             addHeader(
                     post,
                     Idempotency.FIRST_TRIED_HEADER,
-                    OpenApiScalars.ofType("string").put("format", "date-time"),
-                    "The time of the first attempt with this key, so that a retry is refused if the key may have expired. A UUIDv7 key implies it.");
+                    OpenApiScalars.ofType("string"),
+                    "The time of the first attempt with this key, such as 2030-01-31T09:30:00Z, so that a retry is refused if the key may have expired. A UUIDv7 key implies it.");
         }
         addHeader(
                 post,
@@ -232,7 +233,8 @@ final class OpenApiDocument {
         ObjectNode properties = schema.putObject("properties");
         properties.set(
                 "type",
-                OpenApiScalars.ofConstants(types.stream().map(ProblemType::uri).toList()));
+                OpenApiScalars.ofExtensibleConstants(
+                        types.stream().map(ProblemType::uri).toList()));
         properties.set("title", OpenApiScalars.ofType("string"));
         properties.set("status", OpenApiScalars.ofType("integer"));
         properties.set("detail", OpenApiScalars.ofType("string"));
@@ -247,6 +249,6 @@ final class OpenApiDocument {
                                 "If this is `unknown`, the request may have taken effect, so retry it only with the same Idempotency-Key."));
         properties.fieldNames().forEachRemaining(schema.putArray("required")::add);
         properties.set("field", OpenApiScalars.ofType("string").put("description", "The path of the invalid field."));
-        return schema;
+        return schema.put("additionalProperties", true);
     }
 }

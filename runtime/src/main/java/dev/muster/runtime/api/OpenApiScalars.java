@@ -71,6 +71,14 @@ final class OpenApiScalars {
         return schema;
     }
 
+    /** The constants are only examples, because generated clients throw on a value that an {@code enum} omits. */
+    static ObjectNode ofExtensibleConstants(List<String> constants) {
+        ObjectNode schema = ofType("string")
+                .put("description", "One of `" + String.join("`, `", constants) + "`. A later release may add more.");
+        constants.forEach(schema.putArray("examples")::add);
+        return schema;
+    }
+
     static ObjectNode of(Scalar scalar, boolean isInput) {
         return switch (scalar) {
             case VOID -> ofType("null");

@@ -15,14 +15,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
  * Converts shapes to JSON Schemas, and collects the named ones as the components of an OpenAPI document.
  *
- * <p>A record has one schema for each direction in which it is used. As input, it is closed and its optional components
- * may be omitted. As output, all its components are present, and a later release may add more. A record that is used as
- * a subtype of a sealed type has yet another schema, because only then does it have the discriminator.
+ * <p>A type has one schema for each direction in which it is used. As input, it is closed and its optional components
+ * may be omitted. As output, all its components are present, and it admits the components, constants and subtypes that
+ * a later release may add. It must state that explicitly, because OpenAPI Generator treats an object as closed by
+ * default. A record that is used as a subtype of a sealed type has yet another schema, because only then does it have
+ * the discriminator.
  */
 final class OpenApiSchemas {
     private static final String REFERENCE_PREFIX = "#/components/schemas/";
@@ -59,9 +62,11 @@ final class OpenApiSchemas {
         } else if (shape instanceof ValueShape.Enumeration choice) {
             String javaType = choice.type().getName();
             return reference(
-                    new Key(javaType, false, false),
+                    new Key(javaType, isInput, false),
                     qualify(choice.name(), javaType),
-                    () -> OpenApiScalars.ofConstants(choice.constants()));
+                    () -> isInput
+                            ? OpenApiScalars.ofConstants(choice.constants())
+                            : OpenApiScalars.ofExtensibleConstants(choice.constants()));
         } else if (shape instanceof ValueShape.OrNull nullable) {
             return OpenApiScalars.orNull(convert(nullable.value(), isInput));
         } else if (shape instanceof ValueShape.Sequence sequence) {
@@ -134,7 +139,7 @@ final class OpenApiSchemas {
                 schema.withArrayProperty("required").add(name);
             }
         });
-        return isInput ? schema.put("additionalProperties", false) : schema;
+        return schema.put("additionalProperties", !isInput);
     }
 
     private ObjectNode convertUnion(Union union, boolean isInput) {
@@ -151,7 +156,24 @@ final class OpenApiSchemas {
             alternatives.add(reference);
             mapping.set(tag, reference.get("$ref"));
         });
+        if (!isInput) {
+            alternatives.add(reference(
+                    new Key(union.javaType(), false, true),
+                    qualify(union.name(), union.javaType()) + " unrecognized",
+                    () -> describeLaterVariant(union)));
+        }
         return schema;
+    }
+
+    /** It excludes the known names, because a value must match exactly one alternative. */
+    private ObjectNode describeLaterVariant(Union union) {
+        ObjectNode schema = convertProperties(Map.of(Union.TYPE_PROPERTY, new Property(Scalar.STRING, false)), false);
+        ArrayNode known = schema.withObjectProperty("properties")
+                .withObjectProperty(Union.TYPE_PROPERTY)
+                .putObject("not")
+                .putArray("enum");
+        new TreeSet<>(union.variants().keySet()).forEach(known::add);
+        return schema.put("description", "A subtype that a later release has added.");
     }
 
     private ObjectNode convertVariant(String tag, ValueShape variant, boolean isInput) {

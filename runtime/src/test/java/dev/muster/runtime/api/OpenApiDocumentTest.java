@@ -146,7 +146,20 @@ class OpenApiDocumentTest {
         JsonNode schema = document.at("/components/schemas/ShelfItem");
 
         assertThat(schema.get("required")).hasToString("[\"name\",\"note\"]");
-        assertThat(schema.has("additionalProperties")).isFalse();
+        assertThat(schema.get("additionalProperties")).hasToString("true");
+    }
+
+    @Test
+    void a_problem_admits_later_types_and_members() {
+        JsonNode schema = document.at("/components/schemas/Problem");
+
+        assertThat(schema.at("/properties/type").has("enum")).isFalse();
+        assertThat(schema.get("additionalProperties")).hasToString("true");
+    }
+
+    @Test
+    void no_header_has_a_format_that_a_generator_would_convert() {
+        assertThat(document.at("/components/parameters").findValues("format")).isEmpty();
     }
 
     @Test
