@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Two releases of one entity type. The next one adds fields, enum constants and a subtype to its replies. */
+@SuppressWarnings("SameNameButDifferent") // Both releases must have the same wire names.
 final class Parcels {
     private Parcels() {}
 
