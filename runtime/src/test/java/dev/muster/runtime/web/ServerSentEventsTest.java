@@ -8,8 +8,10 @@ import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.Wire;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,13 @@ class ServerSentEventsTest {
     record Placed() implements Status {}
 
     record Shipped(Instant at, Optional<String> note, Optional<Status> before) implements Status {}
+
+    enum Closed implements Status {
+        LOST,
+        RETURNED {}
+    }
+
+    record History(Status last, List<Status> all, Closed reason, Optional<List<Closed>> reasons) {}
 
     record Page<T>(List<T> items) {}
 
@@ -44,6 +53,34 @@ class ServerSentEventsTest {
                         "{\"@type\":\"New\"}",
                         "{\"@type\":\"Shipped\",\"at\":\"1970-01-01T00:00:00Z\",\"note\":null,\"before\":{\"@type\":\"New\"}}",
                         "{\"a\":{\"items\":[{\"@type\":\"New\"}]}}");
+    }
+
+    @Test
+    void an_enum_names_its_type_wherever_it_may_stand_for_a_sealed_type() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit(Closed.RETURNED);
+        source.submit(new Page<>(List.of(Closed.LOST)));
+        source.submit(
+                new History(Closed.LOST, List.of(Closed.RETURNED), Closed.RETURNED, Optional.of(List.of(Closed.LOST))));
+
+        String lost = "{\"@type\":\"Closed\",\"value\":\"LOST\"}";
+        String returned = lost.replace("LOST", "RETURNED");
+        assertThat(client.data())
+                .containsExactly(
+                        returned,
+                        "{\"items\":[" + lost + "]}",
+                        "{\"last\":" + lost + ",\"all\":[" + returned
+                                + "],\"reason\":\"RETURNED\",\"reasons\":[\"LOST\"]}");
+    }
+
+    @Test
+    void numbers_stay_numbers_and_a_time_has_its_seconds() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit(List.of(Long.MAX_VALUE, new BigDecimal("1.50"), OffsetDateTime.parse("2030-01-31T09:30+01:00")));
+
+        assertThat(client.data()).containsExactly("[9223372036854775807,1.50,\"2030-01-31T09:30:00+01:00\"]");
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.JsonEncoder;
 import dev.muster.sharding.foundation.codec.KotlinInitBlocks;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.schema.ValueShape;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A request cannot contain NaN or an infinity. In a reply, they are strings.
  * </ul>
  *
- * <p>Both directions pass through the encoding that nodes exchange, so that there is only one mapping of classes.
+ * <p>Input passes through the encoding that nodes exchange, and {@link JsonEncoder} is configured like that encoding, so
+ * there is only one mapping of classes.
  */
 public final class JsonCodec {
     /** How deeply the objects and arrays of a request may be nested. */
@@ -83,7 +85,7 @@ public final class JsonCodec {
 
     /** Encodes a value as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
     public byte[] write(@Nullable Object value, boolean omitsNulls) {
-        return CborToJson.convert(shape, codec.encode(value), omitsNulls);
+        return JsonEncoder.encode(codec, value, omitsNulls);
     }
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */

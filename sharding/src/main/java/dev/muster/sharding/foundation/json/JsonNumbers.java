@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts JSON numbers to Java's number types, and refuses those that do not fit. */
 final class JsonNumbers {
-    /** The largest integer that JavaScript can distinguish from its neighbors (RFC 7493, section 2.2). */
-    static final long MAX_SAFE_INTEGER = (1L << 53) - 1;
-
     /** Arithmetic on a number such as {@code 1e999999999} would occupy an entity for hours. */
     private static final int MAX_SCALE = 1000;
 
