@@ -119,6 +119,7 @@ spec:
               value: shop,shop.$(POD_NAMESPACE),shop.$(POD_NAMESPACE).svc,shop.$(POD_NAMESPACE).svc.cluster.local
             - name: MUSTER_WEB_TOKEN_FILE
               value: /etc/muster/web/token
+          # With MUSTER_WEB_TLS_KEY_STORE, add scheme: HTTPS to the httpGet of each probe.
           startupProbe:
             httpGet:
               path: /live

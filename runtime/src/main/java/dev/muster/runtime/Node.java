@@ -380,7 +380,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Returns the base URI of the node's web server, with the port that was actually bound.
+     * Returns the base URI of the node's web server, with the port that was actually bound. Its scheme is
+     * {@code https} if {@code muster.web-tls.key-store} is set.
      *
      * @throws IllegalStateException if the node has no web server, because neither {@link Builder#web(int)} nor
      *     {@code muster.web-port} enabled it

@@ -324,8 +324,8 @@ public record NodeSettings(
      *     server off
      * @param names {@code muster.web-names}: the DNS names accepted in the Host and Origin headers, in addition to the
      *     node's address; default none
-     * @param isInsecure {@code muster.web-insecure}: whether the server may listen beyond loopback, although it has no
-     *     TLS and most routes need no token; default false
+     * @param isInsecure {@code muster.web-insecure}: whether the server may listen beyond loopback, although most
+     *     routes need no token, with or without TLS; default false
      */
     public record Web(String host, int port, List<String> names, boolean isInsecure) {
         /**
@@ -342,7 +342,7 @@ public record NodeSettings(
             if (!isLoopback(host) && !isInsecure) {
                 throw new IllegalArgumentException(
                         "muster.web-host must be a loopback address unless muster.web-insecure is "
-                                + "true, because the web server has no TLS and most routes need no token, was " + host);
+                                + "true, because most routes of the web server need no token, was " + host);
             }
         }
     }

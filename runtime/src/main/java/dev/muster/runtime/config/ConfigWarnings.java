@@ -68,6 +68,16 @@ public final class ConfigWarnings {
         return warnings;
     }
 
+    /** Returns a warning if the web port has a key but is off, as when the application's own server has the routes. */
+    public static List<String> forUnusedWebTls(NodeSettings settings, Config merged) {
+        return settings.web().port() >= 0
+                        || merged.getString("muster.web-tls.key-store").isEmpty()
+                ? List.of()
+                : List.of(
+                        "The settings under muster.web-tls have no effect, because muster.web-port is not set; set it,"
+                                + " or configure TLS in the application's own server");
+    }
+
     /**
      * Returns a warning if PostgreSQL is configured but not selected. It names keys only, because values may be secret.
      */

@@ -184,7 +184,13 @@ public final class NodeConfig {
             Map.entry("pekko.cluster.configuration-compatibility-check.checkers.muster", JoinCheck.class.getName()),
             Map.entry(
                     "pekko.cluster.configuration-compatibility-check.sensitive-config-paths.muster",
-                    List.of("muster.tls", "muster.api.tls", PostgresqlSettings.ROOT, CASSANDRA_DRIVER, "javax")),
+                    List.of(
+                            "muster.tls",
+                            "muster.api.tls",
+                            "muster.web-tls",
+                            PostgresqlSettings.ROOT,
+                            CASSANDRA_DRIVER,
+                            "javax")),
             Map.entry("pekko.cluster.jmx.multi-mbeans-in-same-jvm", "on"),
             Map.entry("pekko.coordinated-shutdown.exit-jvm", "off"),
             Map.entry("pekko.actor.serializers.muster-hello", HelloSerializer.class.getName()),

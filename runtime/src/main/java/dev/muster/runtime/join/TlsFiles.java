@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The locations of a key, its certificates and the trusted authorities.
  *
  * @param certificate null if the key store has the certificates
- * @param trustStore null for an API server that does not ask for client certificates
+ * @param trustStore null for an HTTP server that does not ask for client certificates
  */
 record TlsFiles(
         TlsRole role,

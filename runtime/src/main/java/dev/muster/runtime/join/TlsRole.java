@@ -6,7 +6,10 @@ enum TlsRole {
     NODE("muster.tls", "other nodes"),
 
     /** The server of the HTTP API. */
-    API("muster.api.tls", "clients");
+    API("muster.api.tls", "clients"),
+
+    /** The server of the web port. */
+    WEB("muster.web-tls", "clients");
 
     private final String prefix;
     private final String peers;
@@ -14,6 +17,10 @@ enum TlsRole {
     TlsRole(String prefix, String peers) {
         this.prefix = prefix;
         this.peers = peers;
+    }
+
+    String prefix() {
+        return prefix;
     }
 
     /** Returns the full key of a setting, such as {@code password}. */

@@ -194,14 +194,14 @@ public final class TlsStores {
     private record KeyEntry(String alias, X509Certificate certificate) {}
 
     /**
-     * Checks that two nodes with these files could connect to each other. Of an API server's certificate, it checks
+     * Checks that two nodes with these files could connect to each other. Of an HTTP server's certificate, it checks
      * only the validity period, because the authorities that its clients trust are not known.
      *
      * @throws StartFailure if they could not
      */
     void requireUsable(Instant now) {
         requireWithinValidityPeriod(now);
-        if (fileSnapshot.role() == TlsRole.API) {
+        if (fileSnapshot.role() != TlsRole.NODE) {
             return;
         }
         findHandshakeFailure(this).ifPresent(reason -> {

@@ -10,7 +10,7 @@ import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.api.ApiSettings;
 import dev.muster.runtime.api.server.ApiServer;
-import dev.muster.runtime.join.ApiCertificates;
+import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.shutdown.ResourceStack;
 import java.io.IOException;
 import java.net.URI;
@@ -46,7 +46,7 @@ public final class NodeApi {
     private void startServer(Node node, ApiDispatcher started, ResourceStack resources) {
         ApiSettings settings = started.settings();
         requireOwnPort(settings.port(), node.settings());
-        ApiCertificates tls = ApiCertificates.start(node.system().classicSystem());
+        ServerCertificates tls = ServerCertificates.startForApi(node.system().classicSystem());
         ApiServer server;
         try {
             server = resources.add(new ApiServer(

@@ -8,6 +8,7 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.console.ConsoleRoutes;
+import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.web.EventStream;
@@ -80,8 +81,13 @@ public final class NodePages {
         if (settings.port() < 0) {
             return;
         }
-        WebServer started =
-                WebServer.start(settings.host(), settings.port(), settings.names(), getOrCreateRoutes(node));
+        ServerCertificates tls = ServerCertificates.startForWeb(node.system().classicSystem());
+        WebServer started = NodeRoutes.startServer(
+                settings.host(),
+                settings.port(),
+                settings.names(),
+                getOrCreateRoutes(node),
+                tls == null ? null : tls::createEngine);
         server = resources.add(started);
         node.closeFirst(started::drain);
     }

@@ -105,6 +105,7 @@ public record StartupPlan(
                             System.getProperties().stringPropertyNames(), builderSettings.keySet())
                     .forEach(LOG::warn);
             ConfigWarnings.forOverriddenPekkoSettings(application, config).forEach(LOG::warn);
+            ConfigWarnings.forUnusedWebTls(settings, merged).forEach(LOG::warn);
             ConfigWarnings.forUnusedPostgresqlSettings(settings, merged, dataSource != null)
                     .forEach(LOG::warn);
             return new StartupPlan(settings, config, types, protocol, store, null);

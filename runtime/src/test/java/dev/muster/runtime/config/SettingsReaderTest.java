@@ -205,14 +205,14 @@ class SettingsReaderTest {
                 "muster { port = 7, bind-port = 0 } | muster.bind-port must be -1 or between 1 and "
                         + "65535 unless muster.port is 0, because other nodes cannot reach a random port, was 0",
                 "muster.web-host = 0.0.0.0 | muster.web-host must be a loopback address unless "
-                        + "muster.web-insecure is true, because the web server has no TLS and most routes need "
+                        + "muster.web-insecure is true, because most routes of the web server need "
                         + "no token, was 0.0.0.0",
                 "muster.host = 127.evil.example | muster.host must be a loopback address unless TLS is configured"
                         + " (muster.tls.key-store) or muster.insecure is true, was 127.evil.example",
                 "muster.web-host = 127.1 | muster.web-host must be a loopback address unless muster.web-insecure is true,"
-                        + " because the web server has no TLS and most routes need no token, was 127.1",
+                        + " because most routes of the web server need no token, was 127.1",
                 "muster { web-host = 10.0.0.5, insecure = true } | muster.web-host must be a loopback address unless"
-                        + " muster.web-insecure is true, because the web server has no TLS and most routes need no token, was 10.0.0.5",
+                        + " muster.web-insecure is true, because most routes of the web server need no token, was 10.0.0.5",
                 "muster { host = 10.0.0.5, web-host = 10.0.0.5, web-insecure = true } | muster.host must be a loopback address"
                         + " unless TLS is configured (muster.tls.key-store) or muster.insecure is true, was 10.0.0.5",
                 "muster.web-names = [\"a/b\"] | muster.web-names must be a host name or address, was 'a/b'",

@@ -131,6 +131,16 @@ class ApiCertificatesTest {
     }
 
     @Test
+    void a_failure_on_the_web_port_names_its_own_settings() throws Exception {
+        String keyStore = write("web.p12", certificates.keyStore("server"));
+
+        assertThatThrownBy(builder("server").web(0).settings(Map.of("muster.web-tls.key-store", keyStore))::start)
+                .hasMessageContaining("correct muster.web-tls.password");
+        assertThatThrownBy(builder("server").web(0).settings(Map.of("muster.web-tls.certificate", keyStore))::start)
+                .hasMessageContaining("needs the private key in muster.web-tls.key-store");
+    }
+
+    @Test
     void the_password_is_hidden_from_nodes_that_compare_their_configuration() throws Exception {
         node = builder("server").start();
 
@@ -144,7 +154,9 @@ class ApiCertificatesTest {
                 .stream()
                 .flatMap(paths -> ((List<?>) paths).stream())
                 .map(String::valueOf);
-        assertThat(hiddenPaths).anyMatch("muster.api.tls.password"::startsWith);
+        assertThat(hiddenPaths)
+                .anyMatch("muster.api.tls.password"::startsWith)
+                .anyMatch("muster.web-tls.password"::startsWith);
     }
 
     private Node.Builder builder(String server) throws Exception {

@@ -1,30 +1,19 @@
 package dev.muster.ctl;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +32,7 @@ final class ApiHttpClient {
             Pattern.compile("\\p{XDigit}{8}-\\p{XDigit}{4}-7\\p{XDigit}{3}-[89abAB]\\p{XDigit}{3}-\\p{XDigit}{12}");
 
     private final String baseUrl;
-    private final @Nullable SSLSocketFactory socketFactory;
+    private final Endpoint endpoint;
     private final List<Map.Entry<String, String>> headers;
     private boolean hasConnected;
 
@@ -66,13 +55,9 @@ final class ApiHttpClient {
         }
     }
 
-    ApiHttpClient(String url, @Nullable Path caFile, List<Map.Entry<String, String>> headers) {
-        this.baseUrl = Http.normalizeUrl(url.strip(), "--api-url");
-        if (caFile != null && !baseUrl.matches("(?i)https:.*")) {
-            throw new CtlException(
-                    CtlExitCode.USAGE_ERROR, "a CA file requires an --api-url that begins with https://");
-        }
-        this.socketFactory = caFile == null ? null : trustOnly(caFile);
+    ApiHttpClient(Endpoint endpoint, List<Map.Entry<String, String>> headers) {
+        this.endpoint = endpoint;
+        this.baseUrl = endpoint.url();
         this.headers = headers;
     }
 
@@ -146,7 +131,12 @@ final class ApiHttpClient {
             mayBeSent = true;
             return Http.callWithin(timeUntil(deadlineNanos).plus(RESPONSE_GRACE), () -> exchange(http, call));
         } catch (ExecutionException failed) {
-            reason = Http.reasonOf(failed);
+            Optional<CtlException> refusal = endpoint.findTlsRefusal(failed);
+            if (refusal.isPresent()) {
+                return new ApiAttempt(
+                        refusal.get().exitCode(), String.valueOf(refusal.get().getMessage()), false);
+            }
+            reason = endpoint.reasonOf(failed);
         } catch (TimeoutException timedOut) {
             reason = "timed out";
         } catch (InterruptedException interrupted) {
@@ -162,10 +152,7 @@ final class ApiHttpClient {
     /** Opens the connection, including the TLS handshake, and sends no part of the request. */
     private HttpURLConnection connect(Call call, Duration timeout) throws IOException {
         String path = "/entities/" + escape(call.type()) + "/" + escape(call.id()) + "/" + escape(call.request());
-        HttpURLConnection http = Http.open(baseUrl + path, timeout.plus(RESPONSE_GRACE));
-        if (socketFactory != null && http instanceof HttpsURLConnection https) {
-            https.setSSLSocketFactory(socketFactory);
-        }
+        HttpURLConnection http = endpoint.open(path, timeout.plus(RESPONSE_GRACE));
         http.setRequestMethod("POST");
         http.setDoOutput(true);
         headers.forEach(header -> http.addRequestProperty(header.getKey(), header.getValue()));
@@ -198,26 +185,5 @@ final class ApiHttpClient {
     private static String escape(String text) {
         String escaped = URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
         return text.equals(".") || text.equals("..") ? escaped.replace(".", "%2E") : escaped;
-    }
-
-    private static SSLSocketFactory trustOnly(Path caFile) {
-        try (InputStream in = Files.newInputStream(caFile)) {
-            KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
-            anchors.load(null, null);
-            for (Certificate certificate :
-                    CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                anchors.setCertificateEntry("ca-" + anchors.size(), certificate);
-            }
-            if (anchors.size() == 0) {
-                throw new CertificateException("it contains no certificate");
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(anchors);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return context.getSocketFactory();
-        } catch (IOException | GeneralSecurityException unreadable) {
-            throw new CtlException(CtlExitCode.USAGE_ERROR, "cannot read the CA file " + caFile + ": " + unreadable);
-        }
     }
 }

@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
             "6:The request may or may not have taken effect."
         })
 final class AskCommand extends Subcommand {
-    private static final String DEFAULT_URL = "http://127.0.0.1:8090";
+    private static final String DEFAULT_URL = "127.0.0.1:8090";
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Long enough for a failover. */
@@ -101,13 +101,6 @@ final class AskCommand extends Subcommand {
     private @Nullable Path tokenFile;
 
     @Option(
-            names = "--ca-file",
-            paramLabel = "FILE",
-            description =
-                    "The PEM certificates to trust for https. Default: MUSTERCTL_API_CA_FILE, then those of Java.")
-    private @Nullable Path caFile;
-
-    @Option(
             names = {"-H", "--header"},
             paramLabel = "HEADER",
             description = "Adds a header, given as 'Name: value', or those in @FILE, one per line. Can be repeated.")
@@ -144,7 +137,7 @@ final class AskCommand extends Subcommand {
         }
         Duration timeout = ctl.resolveTimeout(key == null ? DEFAULT_TIMEOUT : DEFAULT_TIMEOUT_WITH_KEY);
         ApiHttpClient client = new ApiHttpClient(
-                resolveUrl(ctl), resolveFile(ctl, caFile, "MUSTERCTL_API_CA_FILE"), resolveHeaders(ctl));
+                new Endpoint(resolveUrl(ctl), "--api-url", ctl.resolveTls("MUSTERCTL_API_")), resolveHeaders(ctl));
         Instant firstTriedTime = parseFirstTried();
 
         String reply =
@@ -162,14 +155,7 @@ final class AskCommand extends Subcommand {
             return configured;
         }
         String port = ctl.readEnvironmentVariable("MUSTER_API_PORT");
-        return port.matches("[1-9][0-9]*")
-                ? Ctl.addressOf(ctl.readEnvironmentVariable("MUSTER_API_HOST"), port)
-                : DEFAULT_URL;
-    }
-
-    private static @Nullable Path resolveFile(Ctl ctl, @Nullable Path option, String variable) {
-        String configured = ctl.readEnvironmentVariable(variable);
-        return option != null || configured.isEmpty() ? option : Path.of(configured);
+        return port.matches("[1-9][0-9]*") ? ctl.localUrl("MUSTER_API_", port) : DEFAULT_URL;
     }
 
     private List<Map.Entry<String, String>> resolveHeaders(Ctl ctl) {
@@ -184,7 +170,7 @@ final class AskCommand extends Subcommand {
                 headers.add(parseHeader(argument));
             }
         }
-        Path token = resolveFile(ctl, tokenFile, "MUSTERCTL_API_TOKEN_FILE");
+        Path token = ctl.resolveFile(tokenFile, "MUSTERCTL_API_TOKEN_FILE");
         if (token != null
                 && headers.stream().noneMatch(header -> header.getKey().equalsIgnoreCase("Authorization"))) {
             headers.add(Map.entry("Authorization", "Bearer " + Http.readToken(token)));

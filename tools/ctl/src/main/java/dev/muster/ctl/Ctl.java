@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
@@ -88,6 +89,9 @@ public final class Ctl {
                     + "user data. Default: MUSTERCTL_TOKEN_FILE, then MUSTER_WEB_TOKEN_FILE.")
     private @Nullable Path tokenFile;
 
+    @Mixin
+    private TlsOptions tlsOptions = new TlsOptions();
+
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
@@ -108,6 +112,8 @@ public final class Ctl {
             description = "Shows this help.")
     @SuppressWarnings("UnusedVariable") // Read by picocli.
     private boolean isHelpRequested;
+
+    private @Nullable NodeHttpClient client;
 
     private Ctl(Map<String, String> environment, InputStream input, Terminal terminal) {
         this.environment = environment;
@@ -214,7 +220,11 @@ public final class Ctl {
     /** Sends a request that needs a different default timeout. The {@code --timeout} option still takes precedence. */
     JsonNode send(CtlRequest request, String requiredField, Duration defaultTimeout) {
         Duration effectiveTimeout = resolveTimeout(defaultTimeout);
-        JsonNode response = new NodeHttpClient(resolveUrl(), resolveTokenFile()).send(request, effectiveTimeout);
+        if (client == null) {
+            client = new NodeHttpClient(
+                    new Endpoint(resolveUrl(), "--url", resolveTls("MUSTERCTL_")), resolveTokenFile());
+        }
+        JsonNode response = client.send(request, effectiveTimeout);
         if (!response.has(requiredField)) {
             throw new CtlException(
                     CtlExitCode.UNAVAILABLE,
@@ -271,11 +281,32 @@ public final class Ctl {
                     CtlExitCode.USAGE_ERROR,
                     "no node specified; pass --url, as in --url http://127.0.0.1:8080, or set MUSTERCTL_URL");
         }
-        return addressOf(readEnvironmentVariable("MUSTER_WEB_HOST"), port);
+        return localUrl("MUSTER_WEB_", port);
+    }
+
+    /** Returns the URL of the server that the node's variables with this prefix configure on the same machine. */
+    String localUrl(String prefix, String port) {
+        String scheme = readEnvironmentVariable(prefix + "TLS_KEY_STORE").isEmpty() ? "" : "https://";
+        return scheme + addressOf(readEnvironmentVariable(prefix + "HOST"), port);
+    }
+
+    /** Returns the TLS files from the options, and otherwise from the variables with this prefix. */
+    ClientTls resolveTls(String prefix) {
+        return new ClientTls(
+                resolveFile(tlsOptions.caFile, prefix + "CA_FILE"),
+                resolveFile(tlsOptions.certificate, prefix + "CLIENT_CERT"),
+                resolveFile(tlsOptions.key, prefix + "CLIENT_KEY"),
+                resolveFile(tlsOptions.passwordFile, prefix + "CLIENT_PASSWORD_FILE"));
+    }
+
+    @Nullable
+    Path resolveFile(@Nullable Path option, String variable) {
+        String configured = readEnvironmentVariable(variable);
+        return option != null || configured.isEmpty() ? option : Path.of(configured);
     }
 
     /** Returns the address at which a program on the same machine reaches a server that is bound to {@code host}. */
-    static String addressOf(String host, String port) {
+    private static String addressOf(String host, String port) {
         if (WILDCARD_HOSTS.contains(host)) {
             return "127.0.0.1:" + port;
         }
@@ -283,9 +314,7 @@ public final class Ctl {
     }
 
     private @Nullable Path resolveTokenFile() {
-        String ctlTokenFile = readEnvironmentVariable("MUSTERCTL_TOKEN_FILE");
-        String configured = ctlTokenFile.isEmpty() ? readEnvironmentVariable("MUSTER_WEB_TOKEN_FILE") : ctlTokenFile;
-        return tokenFile != null || configured.isEmpty() ? tokenFile : Path.of(configured);
+        return resolveFile(resolveFile(tokenFile, "MUSTERCTL_TOKEN_FILE"), "MUSTER_WEB_TOKEN_FILE");
     }
 
     /** Returns the value without surrounding white space, or an empty string if the variable is not set. */

@@ -41,8 +41,8 @@ final class Http {
     private Http() {}
 
     /** Returns the URL with a scheme and without a trailing slash. An error names the given option. */
-    static String normalizeUrl(String url, String option) {
-        String fullUrl = url.contains("://") ? url : "http://" + url;
+    static String normalizeUrl(String url, String defaultScheme, String option) {
+        String fullUrl = url.contains("://") ? url : defaultScheme + "://" + url;
         try {
             URI uri = new URI(fullUrl);
             if (fullUrl.matches("(?i)https?://[^?#@]+") && uri.getHost() != null && uri.getPort() <= MAX_PORT) {

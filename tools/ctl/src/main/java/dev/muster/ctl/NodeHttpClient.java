@@ -16,17 +16,13 @@ import org.jspecify.annotations.Nullable;
  * server, and never sends a POST request twice.
  */
 final class NodeHttpClient {
+    private final Endpoint endpoint;
     private final String baseUrl;
     private final @Nullable Path tokenFile;
 
-    /**
-     * Creates a client.
-     *
-     * @param url the base URL under which the node serves {@code /ready}; it may have a path, and {@code http://} may
-     *     be omitted
-     */
-    NodeHttpClient(String url, @Nullable Path tokenFile) {
-        this.baseUrl = Http.normalizeUrl(url.strip(), "--url");
+    NodeHttpClient(Endpoint endpoint, @Nullable Path tokenFile) {
+        this.endpoint = endpoint;
+        this.baseUrl = endpoint.url();
         this.tokenFile = tokenFile;
     }
 
@@ -59,10 +55,11 @@ final class NodeHttpClient {
             throw new CtlException.ResponseTimeout(baseUrl + " did not respond within " + timeout.toSeconds() + " s; "
                     + (request.isChange() ? "it may still carry out the command" : "try another node"));
         } catch (ExecutionException failed) {
-            throw new CtlException(
-                    CtlExitCode.UNAVAILABLE,
-                    "request to " + baseUrl + " failed: " + Http.reasonOf(failed)
-                            + (isConnected.get() ? request.unknownOutcomeNote() : ""));
+            throw endpoint.findTlsRefusal(failed)
+                    .orElseGet(() -> new CtlException(
+                            CtlExitCode.UNAVAILABLE,
+                            "request to " + baseUrl + " failed: " + endpoint.reasonOf(failed)
+                                    + (isConnected.get() ? request.unknownOutcomeNote() : "")));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new CtlException.ResponseTimeout("interrupted" + request.unknownOutcomeNote());
@@ -72,7 +69,7 @@ final class NodeHttpClient {
     private CtlResponse executeRequest(
             CtlRequest request, @Nullable String token, Duration timeout, AtomicBoolean isConnected)
             throws IOException {
-        HttpURLConnection http = Http.open(baseUrl + "/muster/" + request.target(), timeout);
+        HttpURLConnection http = endpoint.open("/muster/" + request.target(), timeout);
         http.setRequestMethod(request.method());
         if (token != null) {
             http.setRequestProperty("Authorization", "Bearer " + token);

@@ -33,6 +33,12 @@ final class TestNode implements NodeCustomizer, DisposableBean {
             "muster.persistence.postgresql.user", "",
             "muster.persistence.postgresql.password", "");
 
+    private static final Map<String, Object> WITHOUT_WEB_TLS = Map.of(
+            "muster.web-tls.certificate", "",
+            "muster.web-tls.key-store", "",
+            "muster.web-tls.password", "",
+            "muster.web-tls.trust-store", "");
+
     private final Path dataDirectory;
 
     TestNode() throws IOException {
@@ -43,6 +49,7 @@ final class TestNode implements NodeCustomizer, DisposableBean {
     public void customize(Node.Builder builder) {
         builder.settings(ISOLATION_SETTINGS)
                 .settings(WITHOUT_POSTGRESQL)
+                .settings(WITHOUT_WEB_TLS)
                 .host("127.0.0.1")
                 .port(0)
                 .bind("", -1)

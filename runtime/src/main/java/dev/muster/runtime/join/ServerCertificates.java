@@ -12,22 +12,32 @@ import org.apache.pekko.actor.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS configuration of the HTTP API's server, from the files under {@code muster.api.tls}. They are loaded and
+ * The TLS configuration of an HTTP port, from the files under {@code muster.api.tls} or {@code muster.web-tls}. They are loaded and
  * reloaded like those of {@link NodeCertificates}. Thread safe.
  */
-public final class ApiCertificates {
+public final class ServerCertificates {
     private final CertificateReloader reloader;
     private final boolean requiresClientCertificate;
 
     private TlsStores stores;
     private SSLContext context;
 
-    private ApiCertificates(TlsFiles files, boolean requiresClientCertificate) {
+    private ServerCertificates(TlsFiles files, boolean requiresClientCertificate) {
         this.reloader = new CertificateReloader(files);
         this.requiresClientCertificate = requiresClientCertificate;
         this.stores = reloader.stores();
         stores.requireUsable(Instant.now());
         this.context = createContext(stores);
+    }
+
+    /** {@linkplain #start Starts} with the settings of the HTTP API. */
+    public static @Nullable ServerCertificates startForApi(ActorSystem system) {
+        return start(system, TlsRole.API);
+    }
+
+    /** {@linkplain #start Starts} with the settings of the web port. */
+    public static @Nullable ServerCertificates startForWeb(ActorSystem system) {
+        return start(system, TlsRole.WEB);
     }
 
     /**
@@ -36,21 +46,21 @@ public final class ApiCertificates {
      * @return null if TLS is not configured
      * @throws StartFailure if the settings are incomplete, or the files cannot be used
      */
-    public static @Nullable ApiCertificates start(ActorSystem system) {
-        Config tls = system.settings().config().getConfig("muster.api.tls");
+    private static @Nullable ServerCertificates start(ActorSystem system, TlsRole role) {
+        Config tls = system.settings().config().getConfig(role.prefix());
         Path keyStore = readPath(tls, "key-store");
         if (keyStore == null) {
             if (Stream.of("certificate", "trust-store", "password")
                     .anyMatch(key -> !tls.getString(key).isEmpty())) {
-                throw new StartFailure("TLS for the HTTP API needs the private key in muster.api.tls.key-store,"
-                        + " which was empty although other settings under muster.api.tls are set");
+                throw new StartFailure("HTTPS needs the private key in " + role.setting("key-store")
+                        + ", which was empty although other settings under " + role.prefix() + " are set");
             }
             return null;
         }
         String password = tls.getString("password");
         TlsFiles files = new TlsFiles(
-                TlsRole.API, keyStore, readPath(tls, "certificate"), readPath(tls, "trust-store"), () -> password);
-        ApiCertificates certificates = new ApiCertificates(files, !tls.getBoolean("client-certificate-optional"));
+                role, keyStore, readPath(tls, "certificate"), readPath(tls, "trust-store"), () -> password);
+        ServerCertificates certificates = new ServerCertificates(files, !tls.getBoolean("client-certificate-optional"));
         certificates.reloader.startPolling(system);
         return certificates;
     }
@@ -80,7 +90,8 @@ public final class ApiCertificates {
             context.init(stores.keyManagers(), stores.trustManagers(), null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new StartFailure("cannot set up TLS for the HTTP API: " + e.getMessage(), e);
+            throw new StartFailure(
+                    "cannot set up TLS from " + stores.fileSnapshot().role().prefix() + ": " + e.getMessage(), e);
         }
     }
 
