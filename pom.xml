@@ -90,6 +90,8 @@
     <jazzer.version>0.30.0</jazzer.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.6</logback.version>
+    <!-- 4.1, like Spring Boot 3.5. Netty is not managed here, so that this build resolves it as an application does, the
+         Cassandra server keeps its own, and muster-bom does not downgrade the 4.2 of Spring Boot 4. -->
     <netty.version>4.1.141.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
@@ -139,13 +141,6 @@
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-bom</artifactId>
-        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -278,6 +273,11 @@
           <!-- Provides a native clock and process id, which the driver does not need. -->
           <exclusion>
             <groupId>com.github.jnr</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <!-- muster-persistence depends on a newer version, and Netty's modules must all have the same one. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>

@@ -59,6 +59,10 @@
           <artifactId>config</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>org.reactivestreams</groupId>
           <artifactId>reactive-streams</artifactId>
         </exclusion>

@@ -128,7 +128,6 @@
       <artifactId>temporal-shaded</artifactId>
       <version>1.38.0</version>
     </dependency>
-    <!-- Declared directly, because the baseline below would otherwise include it without its network library. -->
     <dependency>
       <groupId>org.apache.cassandra</groupId>
       <artifactId>java-driver-core</artifactId>
@@ -140,7 +139,7 @@
       <version>1.1.0</version>
       <scope>runtime</scope>
       <exclusions>
-        <!-- The driver depends on a newer version. -->
+        <!-- Muster depends on a newer version. -->
         <exclusion>
           <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
