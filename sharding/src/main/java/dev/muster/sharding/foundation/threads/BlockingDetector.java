@@ -158,6 +158,10 @@ final class BlockingDetector {
         if (lockClass.startsWith("dev.muster.sharding.") || lockClass.startsWith("dev.muster.membership.")) {
             return Activity.WAITING_FOR_OWN_LOCK;
         }
+        // All streams wait for the one that encodes their shared value, so each added thread would only wait too.
+        if (lockClass.startsWith("dev.muster.runtime.web.")) {
+            return Activity.CONTENDING;
+        }
         ThreadInfo owner = info.getLockOwnerId() > 0 ? THREADS.getThreadInfo(info.getLockOwnerId()) : null;
         return owner != null && isWaiting(owner) ? Activity.WAITING : Activity.CONTENDING;
     }
