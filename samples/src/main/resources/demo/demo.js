@@ -1,4 +1,5 @@
 // The demo page. It reads an event stream from one node, and fails over to another node if that one dies.
+import { listen } from "./muster-events.js";
 
 const IDLE_TIMEOUT_MILLIS = 7000; // The node sends an event or a heartbeat at least every two seconds.
 const RETRY_MILLIS = 400;
@@ -10,6 +11,7 @@ const node = { name: "", origin: location.origin };
 let origins = [location.origin]; // The page's own origin, which may be a proxy, and the nodes of the last snapshot.
 let consoleOrigin = location.origin;
 let stream = null;
+let room = null;
 let announced = "";
 const names = new Map(); // Node names by address, including those of dead nodes.
 
@@ -44,7 +46,7 @@ function loadGuest() {
 
 // ---- the event stream -----------------------------------------------------------------------------------------------
 
-async function listen() {
+async function readState() {
   if (stream || document.hidden) {
     return;
   }
@@ -57,8 +59,7 @@ async function listen() {
   };
   try {
     resetTimeout();
-    const query = new URLSearchParams({ ...currentGuest, tab });
-    const response = await fetch(`${node.origin}/api/events?${query}`, { signal: controller.signal, cache: "no-store" });
+    const response = await fetch(`${node.origin}/api/events`, { signal: controller.signal, cache: "no-store" });
     if (!response.ok) {
       throw new Error(`the node returned HTTP ${response.status}`);
     }
@@ -106,7 +107,7 @@ function failOver() {
   showConnection("lost", `${node.name || "The node"} is unavailable, trying another node…`);
   announce(`${node.name || "The node"} is unavailable. Trying another node.`);
   node.origin = origins[wasLive ? 0 : (origins.indexOf(node.origin) + 1) % origins.length];
-  setTimeout(listen, RETRY_MILLIS);
+  setTimeout(readState, RETRY_MILLIS);
 }
 
 document.addEventListener("visibilitychange", () => {
@@ -114,13 +115,30 @@ document.addEventListener("visibilitychange", () => {
     const previous = stream;
     stream = null;
     previous?.abort();
+    leaveRoom();
     showConnection("connecting", "Paused while hidden");
   } else {
-    listen();
+    readState();
   }
 });
 
 window.addEventListener("pagehide", () => stream?.abort());
+
+// ---- presence -------------------------------------------------------------------------------------------------------
+
+/** Joins the room on the node that serves this page, and moves to the next node after a failover. */
+function joinRoom() {
+  if (room?.origin !== node.origin) {
+    leaveRoom();
+    const query = new URLSearchParams({ ...currentGuest, tab });
+    room = { origin: node.origin, leave: listen(`${node.origin}/api/room?${query}`, { message: showPresent }) };
+  }
+}
+
+function leaveRoom() {
+  room?.leave();
+  room = null;
+}
 
 // ---- clicks ---------------------------------------------------------------------------------------------------------
 
@@ -169,7 +187,7 @@ function showState(state) {
   showOwner(state.visits);
   showFooter("clicks", "settled", "Counted here first, merged everywhere");
   showNodes(state);
-  showPresent(state.present);
+  joinRoom();
   showTimeline(state);
   showConsole();
 }
@@ -237,13 +255,14 @@ function showNodes(state) {
 
 function showPresent(present) {
   element("present-count").textContent = String(present.length);
-  updateKeyedList(element("present"), present, (guest) => guest.tab, (item, guest) => {
+  updateKeyedList(element("present"), present, (member) => member.key, (item, { key, sessions }) => {
+    const guest = sessions[0];
     const initials = guest.name.split(" ").map((word) => word[0]).join("").slice(0, 2);
     const face = createElement("span", "face", initials);
     face.ariaHidden = "true";
     face.style.backgroundColor = guest.colour;
-    const label = createElement("span", "who", guest.tab === tab ? `${guest.name} (you)` : guest.name);
-    label.append(createElement("small", "", `on ${guest.node}`));
+    const label = createElement("span", "who", key === tab ? `${guest.name} (you)` : guest.name);
+    label.append(createElement("small", "", `on ${sessions.map((session) => session.node).join(" and ")}`));
     item.replaceChildren(face, label);
   });
 }
@@ -299,4 +318,4 @@ function announce(text) {
   element("status").textContent = text;
 }
 
-listen();
+readState();

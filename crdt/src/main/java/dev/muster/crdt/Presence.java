@@ -113,7 +113,7 @@ public interface Presence {
         /**
          * Restarts the lease, if the session has one.
          *
-         * @return false if the session is closed, which includes expiry of its lease
+         * @return false if the session is closed, which includes expiry of its lease and a stop of this node
          */
         boolean renew();
 

@@ -60,7 +60,7 @@ final class LocalSession implements Presence.Session {
     @Override
     public synchronized boolean renew() {
         lastRenewedNanos = timers.nowNanos();
-        return !isClosed;
+        return !isClosed && !topic.topics().handleContext().replication().isClosed();
     }
 
     @Override

@@ -23,7 +23,7 @@ record PresenceElement(Presence.Entry entry, long version) {
     private static final int WIRE_VERSION = 1;
     private static final int MAX_METADATA_ENTRIES = 1 << 10;
 
-    private static final NodeId PLACEHOLDER_NODE = new NodeId("nobody", 1, 0);
+    static final NodeId PLACEHOLDER_NODE = new NodeId("nobody", 1, 0);
 
     /** Identifies a session by its node and session ID. */
     record SessionId(NodeId node, String session) implements Comparable<SessionId> {

@@ -13,6 +13,8 @@ import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,6 +29,9 @@ import java.util.function.LongSupplier;
 public final class PresenceTopics implements MembershipObserver {
     /** Sorts before every valid key. */
     private static final Key LOWEST_KEY = new Key(String.valueOf(Key.DIVIDER), Key.Type.COUNTER);
+
+    /** At least as long as the identity of any real session, which counts toward the size limit. */
+    private static final String LONGEST_SESSION_ID = "x".repeat(512);
 
     private final NodeId self;
     private final CrdtStore store;
@@ -53,6 +58,18 @@ public final class PresenceTopics implements MembershipObserver {
         this.visibility = new MemberVisibility(hideAfter.toNanos());
         this.timers = new PresenceTimers(nanoTime);
         this.visibleNodes = Set.of(self);
+    }
+
+    /** Throws unless {@link Presence#join} accepts the key and the metadata on every node. Starts no session. */
+    public static void requireValidSession(String key, Map<String, String> metadata) {
+        CrdtStore.requireValidKey(Objects.requireNonNull(key, "the presence key must not be null"));
+        Objects.requireNonNull(metadata, "the presence metadata must not be null")
+                .forEach((name, value) -> {
+                    Objects.requireNonNull(name, "a name in the presence metadata must not be null");
+                    Objects.requireNonNull(value, () -> "the presence metadata [" + name + "] must not be null");
+                });
+        var entry = new Presence.Entry(key, LONGEST_SESSION_ID, PresenceElement.PLACEHOLDER_NODE, metadata);
+        var unused = new PresenceElement(entry, 1).encode();
     }
 
     public Presence topic(String name) {

@@ -1,18 +1,22 @@
 package dev.muster.runtime.web;
 
+import dev.muster.crdt.Presence;
+import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch, the events of an entity or a topic, as server-sent events for a browser. It is independent of any web
- * framework: return it from a route, or pass what {@link #open} publishes to your own server.
+ * A watch, the events of an entity, a topic or the members of a room, as server-sent events for a browser. It is
+ * independent of any web framework: return it from a route, or pass what {@link #open} publishes to your own server.
  *
  * <pre>{@code
  * ServerSentEvents.of(node.entity(Order.class, id).watch(new Order.GetStatus()))
  * ServerSentEvents.of(node.topic("courier/7", Position.class))
+ * ServerSentEvents.joining(node.presence("room-1"), user, Map.of("device", "phone"))
  * }</pre>
  *
  * <p>A stream consists of these messages:
@@ -70,6 +74,38 @@ public final class ServerSentEvents {
      */
     public static ServerSentEvents of(Feed<?> feed, FeedPosition start) {
         return new ServerSentEvents(feed.after(start), feed);
+    }
+
+    /**
+     * Returns events that keep a client present in a room while its stream is open, and send it the room's members.
+     * Each event is the whole list, ordered by key, with the metadata of each session:
+     *
+     * <pre>{@code
+     * [{"key":"ann","sessions":[{"device":"phone"}]},{"key":"bob","sessions":[{},{}]}]
+     * }</pre>
+     *
+     * <p>The session starts when the stream is subscribed to, and ends with the stream. The first list already contains
+     * it. Every client of the room sees all keys and all metadata.
+     *
+     * <p>A node builds at most four lists a second for a room, encodes each once, and lets a slow client skip to the
+     * newest. The traffic still grows with the number of clients times the number of members, so for more than a few
+     * hundred members send the diffs of {@link Presence#subscribe} instead.
+     *
+     * @param key identifies who is present, such as a user ID; 1 byte to 1 KiB
+     * @param metadata at most 1024 entries, and 63 KiB together with the key
+     * @throws IllegalArgumentException if the key or the metadata is not valid
+     */
+    public static ServerSentEvents joining(Presence room, String key, Map<String, String> metadata) {
+        Objects.requireNonNull(room, "the room must not be null");
+        PresenceTopics.requireValidSession(key, metadata);
+        Map<String, String> copy = Map.copyOf(metadata);
+        Flow.Publisher<Object> members = subscriber -> new PresenceSubscription(room, key, copy, subscriber).start();
+        return of(members);
+    }
+
+    /** Returns the events of {@link #joining(Presence, String, Map)} for a session without metadata. */
+    public static ServerSentEvents joining(Presence room, String key) {
+        return joining(room, key, Map.of());
     }
 
     /**

@@ -6,6 +6,8 @@ const IDLE_TIMEOUT_MILLIS = 5000; // The node writes to the stream at least ever
 const QUERY_TIMEOUT_MILLIS = 15000; // Longer than the node waits for other members.
 const RETRY_DELAY_MILLIS = 2000;
 const STREAM_RETRY_MILLIS = 60000;
+// A browser opens only six HTTP/1.1 connections to a server, so in a frame the console leaves them to the page.
+const IS_FRAMED = window.top !== window;
 const BASE = document.currentScript.src;
 const LOCKED_NOTE = element("token-note").textContent;
 
@@ -64,8 +66,9 @@ async function receiveUpdates(signal) {
   while (!signal.aborted) {
     try {
       await request("state", signal, async (response) => onState(await response.json(), signal));
-      showConnection("live", Date.now() < nextStreamMillis ? "Live, by polling" : "Live");
-      if (Date.now() >= nextStreamMillis && !(await streamEvents(signal))) {
+      const isPolling = IS_FRAMED || Date.now() < nextStreamMillis;
+      showConnection("live", isPolling ? "Live, by polling" : "Live");
+      if (!isPolling && !(await streamEvents(signal))) {
         nextStreamMillis = Date.now() + STREAM_RETRY_MILLIS;
       }
     } catch (failure) {

@@ -7,6 +7,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.timeline.Event;
 import dev.muster.runtime.web.Routes;
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.samples.Counter;
@@ -15,11 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Collectors;
 
 /** The web page of one node and the HTTP API behind it. */
 final class DemoPages implements AutoCloseable {
@@ -64,12 +62,17 @@ final class DemoPages implements AutoCloseable {
         routes.resource("/", "demo/index.html");
         routes.resource("/demo.css", "demo/demo.css");
         routes.resource("/demo.js", "demo/demo.js");
+        routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
         routes.resource("/favicon.svg", "demo/favicon.svg");
         routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(currentState())));
         routes.get("/api/visits", request -> askVisitsCounter(new Counter.Get()));
         routes.post("/api/visits", request -> askVisitsCounter(new Counter.Add(1)));
         routes.post("/api/clicks", request -> incrementClicks());
-        routes.events("/api/events", () -> DemoState.toJson(currentState()), this::joinRoom);
+        routes.events("/api/events", () -> DemoState.toJson(currentState()));
+        routes.events(
+                "/api/room",
+                request -> ServerSentEvents.joining(
+                        room, tabId(request), Guest.fromRequest(request).metadata(name)));
     }
 
     /** Publishes this node's name, page address and process id to the other nodes. */
@@ -110,12 +113,11 @@ final class DemoPages implements AutoCloseable {
         return WebResponse.json(DemoState.toJson(new DemoState.Total(clicks.value())));
     }
 
-    private AutoCloseable joinRoom(WebRequest request) {
-        // A tab sends the same id to every node, so it keeps its identity when it reconnects after its node has died.
-        String tab = request.query("tab")
+    /** A tab sends the same id to every node, so it keeps its identity when it reconnects after its node has died. */
+    private static String tabId(WebRequest request) {
+        return request.query("tab")
                 .filter(id -> id.matches("[0-9a-f]{32}"))
                 .orElseGet(() -> UUID.randomUUID().toString());
-        return room.join(tab, Guest.fromRequest(request).metadata());
     }
 
     private DemoState currentState() {
@@ -127,7 +129,7 @@ final class DemoPages implements AutoCloseable {
                 node.membership().members().stream()
                         .map(member -> toMemberView(member, directory))
                         .toList(),
-                openTabs(),
+                room.list().stream().map(this::toTab).toList(),
                 recentEvents());
     }
 
@@ -137,22 +139,6 @@ final class DemoPages implements AutoCloseable {
                 .map(event -> new DemoState.TimelineEvent(
                         event.sequence(), event.at().toString(), event.kind(), event.text()))
                 .toList();
-    }
-
-    /**
-     * Lists each open tab once. A tab whose node has died reconnects before that node is removed, so the entry on the
-     * reachable node wins.
-     */
-    private List<DemoState.Tab> openTabs() {
-        Set<NodeId> reachable = node.membership().members().stream()
-                .filter(Member::isReachable)
-                .map(Member::node)
-                .collect(Collectors.toSet());
-        Map<String, Presence.Entry> tabs = new TreeMap<>();
-        room.list()
-                .forEach(entry -> tabs.merge(
-                        entry.key(), entry, (first, second) -> reachable.contains(second.node()) ? second : first));
-        return tabs.values().stream().map(this::toTab).toList();
     }
 
     private DemoState.Tab toTab(Presence.Entry entry) {

@@ -28,7 +28,7 @@ record Guest(String name, String colour) {
                 color.matches("#[0-9a-f]{6}") ? color : DEFAULT_COLOR);
     }
 
-    Map<String, String> metadata() {
-        return Map.of("name", name, "colour", colour);
+    Map<String, String> metadata(String node) {
+        return Map.of("name", name, "colour", colour, "node", node);
     }
 }

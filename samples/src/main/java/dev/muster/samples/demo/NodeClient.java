@@ -61,13 +61,13 @@ final class NodeClient {
     }
 
     /**
-     * Opens the event stream like a browser tab. The tab is listed as present until the stream is closed.
+     * Joins the room like a browser tab. The tab is listed as present until the stream is closed.
      *
      * @throws IOException if the node does not respond
      */
     InputStream openTab(String name) throws IOException, InterruptedException {
         String query = "?colour=%234f46e5&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-        return http.send(newRequest("/api/events" + query).build(), BodyHandlers.ofInputStream())
+        return http.send(newRequest("/api/room" + query).build(), BodyHandlers.ofInputStream())
                 .body();
     }
 
