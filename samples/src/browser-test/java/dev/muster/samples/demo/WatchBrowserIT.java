@@ -37,7 +37,7 @@ class WatchBrowserIT {
             cluster.hold("jazz", "A1");
             Shop owner = awaitPresent(() -> cluster.findOwner("jazz"));
             Shop serving = lastExcept(cluster.liveNodes(), owner);
-            try (LoadBalancer proxy = new LoadBalancer(serving.page())) {
+            try (Nginx proxy = new Nginx(directory, serving.page())) {
                 Page page = CHROMIUM.open(proxy.address());
                 assertThat(page.locator(".taken")).hasText(new String[] {"A1"});
                 page.getByText("Deposit $100").click();
@@ -104,8 +104,8 @@ class WatchBrowserIT {
                     .filter(node -> node != owner && node != serving)
                     .findFirst()
                     .orElseThrow();
-            try (LoadBalancer proxy =
-                    new LoadBalancer(serving.startupFuture().join().page())) {
+            try (Nginx proxy =
+                    new Nginx(directory, serving.startupFuture().join().page())) {
                 Page page = CHROMIUM.open(proxy.address());
                 // Behind a real proxy, the browser cannot reach the nodes at their own addresses.
                 page.route(url -> !url.startsWith(proxy.address().toString()), Route::abort);
