@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -118,14 +117,18 @@ class DeploymentBrowserIT {
         await("the exit of all nodes")
                 .atMost(TIMEOUT)
                 .until(() -> servers.stream().noneMatch(Server::isAlive));
-        awaitRequestsForAllStreams(beforeStop, request -> request.status() == 502);
+        awaitResponseToEachStream(beforeStop, 502);
         pages.remove("bob").close();
 
-        // The cluster needs both nodes to form, so this one listens but cannot finish its start.
+        // The cluster needs both nodes to form, so this one cannot finish its start. Only its API port is open.
         int beforeStart = nginx.requests().size();
         Server held = servers.get(1);
         held.start();
-        awaitRequestsForAllStreams(beforeStart, request -> request.status() != 502);
+        await("a response of the starting node")
+                .atMost(TIMEOUT)
+                .until(() -> nginx.requests().stream()
+                        .skip(beforeStart)
+                        .anyMatch(new Nginx.Request(200, API_WATCH)::equals));
         assertThat(held.isReady()).isFalse();
         startStoppedServers();
         addEvents();
@@ -156,7 +159,7 @@ class DeploymentBrowserIT {
 
         pages.get("ann").context().setOffline(false);
 
-        awaitRequestsForAllStreams(before, request -> request.status() == 200);
+        awaitResponseToEachStream(before, 200);
         addEvents();
         assertPagesAreCorrect();
     }
@@ -215,12 +218,13 @@ class DeploymentBrowserIT {
         }
     }
 
-    private static void awaitRequestsForAllStreams(int skipped, Predicate<Nginx.Request> condition) {
+    private static void awaitResponseToEachStream(int skipped, int status) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(nginx.requests().stream()
                                 .skip(skipped)
-                                .filter(condition)
-                                .map(Nginx.Request::path))
+                                .filter(request -> request.status() == status)
+                                .map(Nginx.Request::path)
+                                .distinct())
                         .containsAll(STREAMS));
     }
 
