@@ -137,7 +137,15 @@ final class AskCommand extends Subcommand {
         }
         Duration timeout = ctl.resolveTimeout(key == null ? DEFAULT_TIMEOUT : DEFAULT_TIMEOUT_WITH_KEY);
         ApiHttpClient client = new ApiHttpClient(
-                new Endpoint(resolveUrl(ctl), "--api-url", ctl.resolveTls("MUSTERCTL_API_")), resolveHeaders(ctl));
+                new Endpoint(
+                        resolveUrl(ctl),
+                        "--api-url",
+                        ctl.resolveTls(
+                                "MUSTERCTL_API_CA_FILE",
+                                "MUSTERCTL_API_CLIENT_CERT",
+                                "MUSTERCTL_API_CLIENT_KEY",
+                                "MUSTERCTL_API_CLIENT_PASSWORD_FILE")),
+                resolveHeaders(ctl));
         Instant firstTriedTime = parseFirstTried();
 
         String reply =
@@ -155,7 +163,9 @@ final class AskCommand extends Subcommand {
             return configured;
         }
         String port = ctl.readEnvironmentVariable("MUSTER_API_PORT");
-        return port.matches("[1-9][0-9]*") ? ctl.localUrl("MUSTER_API_", port) : DEFAULT_URL;
+        return port.matches("[1-9][0-9]*")
+                ? ctl.localUrl("MUSTER_API_HOST", port, "MUSTER_API_TLS_KEY_STORE")
+                : DEFAULT_URL;
     }
 
     private List<Map.Entry<String, String>> resolveHeaders(Ctl ctl) {

@@ -222,7 +222,15 @@ public final class Ctl {
         Duration effectiveTimeout = resolveTimeout(defaultTimeout);
         if (client == null) {
             client = new NodeHttpClient(
-                    new Endpoint(resolveUrl(), "--url", resolveTls("MUSTERCTL_")), resolveTokenFile());
+                    new Endpoint(
+                            resolveUrl(),
+                            "--url",
+                            resolveTls(
+                                    "MUSTERCTL_CA_FILE",
+                                    "MUSTERCTL_CLIENT_CERT",
+                                    "MUSTERCTL_CLIENT_KEY",
+                                    "MUSTERCTL_CLIENT_PASSWORD_FILE")),
+                    resolveTokenFile());
         }
         JsonNode response = client.send(request, effectiveTimeout);
         if (!response.has(requiredField)) {
@@ -281,22 +289,22 @@ public final class Ctl {
                     CtlExitCode.USAGE_ERROR,
                     "no node specified; pass --url, as in --url http://127.0.0.1:8080, or set MUSTERCTL_URL");
         }
-        return localUrl("MUSTER_WEB_", port);
+        return localUrl("MUSTER_WEB_HOST", port, "MUSTER_WEB_TLS_KEY_STORE");
     }
 
-    /** Returns the URL of the server that the node's variables with this prefix configure on the same machine. */
-    String localUrl(String prefix, String port) {
-        String scheme = readEnvironmentVariable(prefix + "TLS_KEY_STORE").isEmpty() ? "" : "https://";
-        return scheme + addressOf(readEnvironmentVariable(prefix + "HOST"), port);
+    /** Returns the URL of the server that the node's variables configure on the same machine. */
+    String localUrl(String hostVariable, String port, String keyStoreVariable) {
+        String scheme = readEnvironmentVariable(keyStoreVariable).isEmpty() ? "" : "https://";
+        return scheme + addressOf(readEnvironmentVariable(hostVariable), port);
     }
 
-    /** Returns the TLS files from the options, and otherwise from the variables with this prefix. */
-    ClientTls resolveTls(String prefix) {
+    /** Returns the TLS files from the options, and otherwise from the given variables. */
+    ClientTls resolveTls(String caVariable, String certificateVariable, String keyVariable, String passwordVariable) {
         return new ClientTls(
-                resolveFile(tlsOptions.caFile, prefix + "CA_FILE"),
-                resolveFile(tlsOptions.certificate, prefix + "CLIENT_CERT"),
-                resolveFile(tlsOptions.key, prefix + "CLIENT_KEY"),
-                resolveFile(tlsOptions.passwordFile, prefix + "CLIENT_PASSWORD_FILE"));
+                resolveFile(tlsOptions.caFile, caVariable),
+                resolveFile(tlsOptions.certificate, certificateVariable),
+                resolveFile(tlsOptions.key, keyVariable),
+                resolveFile(tlsOptions.passwordFile, passwordVariable));
     }
 
     @Nullable

@@ -3,6 +3,8 @@ package dev.muster.ctl;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
 import java.security.cert.CertificateException;
@@ -15,7 +17,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,11 @@ final class Endpoint {
     private static final Pattern CLIENT_REJECTED =
             Pattern.compile("Received fatal alert: (bad_certificate|unknown_ca|unsupported_certificate|certificate_)");
     private static final Pattern WRONG_NAME = Pattern.compile("No (subject alternative|name matching)");
+    private static final Pattern WRITE_FAILED = Pattern.compile("Error writing to server|Broken pipe|reset by peer");
     private static final String NOT_TLS = "Unsupported or unrecognized SSL message";
+
+    private static final int PROBE_TIMEOUT_MILLIS = 1000;
+    private static final int HTTPS_PORT = 443;
 
     private final String url;
     private final boolean isHttps;
@@ -70,11 +75,10 @@ final class Endpoint {
      * With TLS 1.3, a client learns that its certificate was rejected only after it has sent the request.
      */
     Optional<CtlException> findTlsRefusal(ExecutionException failed) {
-        if (!hasCause(failed, SSLException.class)) {
-            return Optional.empty();
-        }
         String reason = Http.reasonOf(failed);
-        if (CLIENT_REJECTED.matcher(reason).find()) {
+        boolean isClientRejected = CLIENT_REJECTED.matcher(reason).find()
+                || (isHttps && WRITE_FAILED.matcher(reason).find() && probeRejectsClient());
+        if (isClientRejected) {
             return refusal(
                     CtlExitCode.ACCESS_DENIED,
                     hasClientCertificate
@@ -101,10 +105,30 @@ final class Endpoint {
         return Optional.empty();
     }
 
+    /** A failed write hides the server's alert, so this repeats the handshake and only reads. */
+    private boolean probeRejectsClient() {
+        URI uri = URI.create(url);
+        int port = uri.getPort() < 0 ? HTTPS_PORT : uri.getPort();
+        SSLSocketFactory factory =
+                socketFactory == null ? HttpsURLConnection.getDefaultSSLSocketFactory() : socketFactory;
+        try (Socket plain = new Socket()) {
+            plain.connect(new InetSocketAddress(uri.getHost(), port), PROBE_TIMEOUT_MILLIS);
+            plain.setSoTimeout(PROBE_TIMEOUT_MILLIS);
+            int unused = factory.createSocket(plain, uri.getHost(), port, true)
+                    .getInputStream()
+                    .read();
+            return false;
+        } catch (IOException failed) {
+            return CLIENT_REJECTED.matcher(String.valueOf(failed.getMessage())).find();
+        }
+    }
+
     /** Describes any other failure. A server that drops the connection gives no reason, so this adds a likely one. */
     String reasonOf(ExecutionException failed) {
         String reason = Http.reasonOf(failed);
-        if (!hasCause(failed, SocketException.class) || hasCause(failed, ConnectException.class)) {
+        boolean isDropped = WRITE_FAILED.matcher(reason).find()
+                || (hasCause(failed, SocketException.class) && !hasCause(failed, ConnectException.class));
+        if (!isDropped) {
             return reason;
         }
         return reason

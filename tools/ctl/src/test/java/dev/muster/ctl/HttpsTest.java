@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,7 +125,8 @@ class HttpsTest {
                 ids("localhost:" + node.webAddress().getPort(), CREDENTIALS), 3, "not valid for the host localhost");
     }
 
-    @Test
+    /** Repeated, because the server's alert races with the request. */
+    @RepeatedTest(20)
     void a_missing_client_certificate_denies_access() {
         assertFails(ids(node.webAddress(), "--ca-file ~ca.crt"), 4, "requires a client certificate");
         assertFails(ask(node.apiAddress(), "--ca-file ~ca.crt"), 4, "requires a client certificate");
