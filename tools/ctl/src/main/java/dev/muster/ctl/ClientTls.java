@@ -64,8 +64,12 @@ record ClientTls(
     private static TrustManager[] trustOnly(Path caFile) {
         try {
             KeyStore anchors = createStore();
-            for (Certificate anchor : CertificateFactory.getInstance("X.509")
-                    .generateCertificates(new ByteArrayInputStream(read(caFile)))) {
+            List<Certificate> certificates = parsePemCertificates(readText(caFile));
+            if (certificates.isEmpty()) { // The file may be in DER format.
+                certificates.addAll(CertificateFactory.getInstance("X.509")
+                        .generateCertificates(new ByteArrayInputStream(read(caFile))));
+            }
+            for (Certificate anchor : certificates) {
                 anchors.setCertificateEntry("ca-" + anchors.size(), anchor);
             }
             if (anchors.size() == 0) {
@@ -142,7 +146,7 @@ record ClientTls(
     }
 
     private static String readText(Path file) throws IOException {
-        return new String(read(file), StandardCharsets.UTF_8);
+        return new String(read(file), StandardCharsets.UTF_8).replace("\uFEFF", "");
     }
 
     private static byte[] read(Path file) throws IOException {

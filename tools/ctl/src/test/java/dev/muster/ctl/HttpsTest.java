@@ -46,9 +46,11 @@ class HttpsTest {
         openssl("pkey -traditional -in bob.key -out bob.pkcs1");
         openssl("pkey -aes256 -passout pass:secret -in ann.key -out ann.encrypted");
         openssl("pkcs12 -export -in ann.crt -inkey ann.key -passout pass:secret -out ann.p12");
-        Files.writeString(directory.resolve("password"), "secret\n");
+        Files.writeString(directory.resolve("password"), "\uFEFFsecret\r\n");
         Files.writeString(directory.resolve("ann.pem"), read("ann.key") + read("ann.crt"));
         Files.writeString(directory.resolve("token"), "0123456789abcdef");
+        Files.writeString(
+                directory.resolve("windows.crt"), "\uFEFF" + read("ca.crt").replace("\n", "\r\n"));
         Files.copy(directory.resolve("ca.crt"), directory.resolve("clients.crt"));
         Node.Builder builder = builder("secure").settings(Map.of("muster.web-token-file", file("token")));
         for (String prefix : new String[] {"muster.web-tls.", "muster.api.tls."}) {
@@ -76,7 +78,7 @@ class HttpsTest {
                 "~ann.p12 --client-password-file ~password"
             })
     void both_ports_accept_a_client_certificate_in_each_format(String certificate) {
-        String options = "--ca-file ~ca.crt --client-cert " + certificate;
+        String options = "--ca-file ~windows.crt --client-cert " + certificate;
 
         assertSucceeds(ids(node.webAddress(), options));
         assertSucceeds(ask(node.apiAddress(), options));
