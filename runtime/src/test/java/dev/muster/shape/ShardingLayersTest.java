@@ -72,9 +72,11 @@ class ShardingLayersTest {
             runtime.kit:            testkit.simulation
             runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
+            runtime.web:            foundation.json.FailureProblem
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             micrometer:             foundation.observation
             spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
+            spring:                 foundation.json.FailureProblem
             spring:                 testkit.simulation.CurrentSimulation
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);

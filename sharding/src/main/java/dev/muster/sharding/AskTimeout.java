@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +47,15 @@ public final class AskTimeout extends EntityException {
 
     /** Creates an exception whose message describes the given details. */
     public AskTimeout(Circumstances circumstances) {
-        super(FailureReason.TIMEOUT, RequestOutcome.UNKNOWN, circumstances.toMessage());
+        this(circumstances, RequestOutcome.UNKNOWN);
+    }
+
+    /**
+     * Creates an exception for a request whose outcome is known although it timed out. The Java client reports
+     * {@link RequestOutcome#NOT_APPLIED} for a query.
+     */
+    public AskTimeout(Circumstances circumstances, RequestOutcome outcome) {
+        super(FailureReason.TIMEOUT, Objects.requireNonNull(outcome, "outcome"), circumstances.toMessage());
         this.circumstances = circumstances;
     }
 

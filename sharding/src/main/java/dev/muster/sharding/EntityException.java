@@ -77,8 +77,8 @@ public abstract sealed class EntityException extends RuntimeException
         return switch (reason) {
             case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> RequestRejected.redact(getMessage());
             case KEY_EXPIRED -> "The idempotency key has expired.";
-            case OVERLOADED -> "Too many requests are waiting for this entity.";
-            case UNAVAILABLE, OVERTAKEN -> "The entity is temporarily unavailable.";
+            case OVERLOADED -> "The service is overloaded.";
+            case UNAVAILABLE, OVERTAKEN -> "The resource is temporarily unavailable.";
             case ENTITY_FAILED, UNSERIALIZABLE -> "The operation failed because of an internal error.";
             case WRITE_FAILED -> "The store did not confirm the write.";
             case TIMEOUT -> "The operation was not confirmed in time.";

@@ -53,7 +53,10 @@ final class Call<R> implements Transport.Activity {
         this.body = body;
         this.key = key;
         this.failover = new Failover(transport.endpoints());
-        this.template = transport.newRequest(target).header("Content-Type", "application/json");
+        this.template = transport
+                .newRequest(target)
+                .header("Content-Type", "application/json")
+                .header("Accept", "application/json, application/problem+json");
         this.deadlineNanos = startNanos + timeout.toNanos();
         if (key != null) {
             template.header("Idempotency-Key", Target.escape(key.value()))
@@ -185,7 +188,9 @@ final class Call<R> implements Transport.Activity {
         if (lastAmbiguous != null && last.kind() != Failure.Kind.FINAL_FOR_KEY) {
             reported = lastAmbiguous;
         } else if (lastParked != null && last.kind() != Failure.Kind.FINAL_FOR_KEY) {
-            reported = reported instanceof EntityException typed ? withUnknownOutcome(typed) : lastParked;
+            reported = reported instanceof EntityException typed && !target.readsWorkflow()
+                    ? withUnknownOutcome(typed)
+                    : lastParked;
         } else if (lastNotExposed != null && last.kind() == Failure.Kind.UNAVAILABLE) {
             reported = lastNotExposed;
         }

@@ -5,15 +5,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
-import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.spi.RejectionCodes;
 import java.io.IOException;
@@ -65,15 +61,24 @@ record Failure(Kind kind, RuntimeException exception) {
      * Classifies what can go wrong with one attempt.
      *
      * @param waited the time since the first attempt
+     * @param isQuery whether the request is known to change nothing, whatever the response says
      */
-    record Classifier(Target target, String url, Duration waited) {
+    record Classifier(Target target, String url, Duration waited, boolean isQuery) {
+        Classifier(Target target, String url, Duration waited) {
+            this(target, url, waited, target.readsWorkflow());
+        }
+
+        private Classifier forQuery() {
+            return new Classifier(target, url, waited, true);
+        }
+
         Failure ofException(Throwable cause, boolean mayHaveArrived) {
             if (cause instanceof Exchange.TooLargeException) {
                 return new Failure(
                         Kind.FINAL,
                         EntityException.of(
                                 FailureReason.UNSERIALIZABLE,
-                                RequestOutcome.APPLIED,
+                                target.outcomeOfUnreadReply(),
                                 target + " has run, but " + cause.getMessage()));
             }
             Failure failure = mayHaveArrived
@@ -96,7 +101,7 @@ record Failure(Kind kind, RuntimeException exception) {
         Failure ofWatchResponse(Exchange.Response response) {
             JsonNode problem = problemOf(response);
             if (isFromNode(problem)) {
-                Failure failure = ofProblem(problem);
+                Failure failure = forQuery().ofProblem(problem);
                 // An access hook may throw because something that it needs is briefly away.
                 return problem.path("type").asText().equals(ProblemType.INTERNAL_ERROR.uri())
                         ? new Failure(Kind.UNCONFIRMED, failure.exception)
@@ -111,13 +116,15 @@ record Failure(Kind kind, RuntimeException exception) {
                         status == 404 ? Kind.NOT_EXPOSED : Kind.FINAL,
                         new CallRefused(notApplied(clause), status, "", ""));
             }
-            return unknown(Kind.NO_RESPONSE, clause);
+            return forQuery().unknown(Kind.NO_RESPONSE, clause);
         }
 
         /** Classifies the {@code failed} event of a watch. */
         Failure ofFailedEvent(byte[] data) {
             JsonNode problem = parseJson(data);
-            return isFromNode(problem) ? ofProblem(problem) : unknown(Kind.NO_RESPONSE, "sent a malformed failure");
+            return isFromNode(problem)
+                    ? forQuery().ofProblem(problem)
+                    : forQuery().unknown(Kind.NO_RESPONSE, "sent a malformed failure");
         }
 
         private Failure ofProblem(JsonNode problem) {
@@ -131,21 +138,24 @@ record Failure(Kind kind, RuntimeException exception) {
                     .findAny()
                     .orElse(null);
             // A later release may add types, so the document's outcome decides, not the type.
-            if (!problem.path("outcome").asText().equals("not-applied")) {
+            boolean isNotApplied = problem.path("outcome").asText().equals("not-applied");
+            if (!isNotApplied || (type != null && type.isOutcomeUnknown())) {
+                // A query fails with the same exceptions as any other request, but has had no effect.
+                Classifier classifier = isNotApplied ? forQuery() : this;
                 if (type == ProblemType.KEY_EXPIRED) {
-                    return new Failure(Kind.FINAL_FOR_KEY, new RequestForgotten(message));
+                    return new Failure(Kind.FINAL_FOR_KEY, classifier.failed(FailureReason.KEY_EXPIRED, message));
                 } else if (type == ProblemType.ENTITY_FAILED) {
-                    return new Failure(Kind.FINAL, new EntityFailed(message));
+                    return new Failure(Kind.FINAL, classifier.failed(FailureReason.ENTITY_FAILED, message));
                 } else if (type == ProblemType.UNSERIALIZABLE) {
-                    return new Failure(Kind.FINAL, new UnserializableMessage(message));
+                    return new Failure(Kind.FINAL, classifier.failed(FailureReason.UNSERIALIZABLE, message));
                 } else if (type == ProblemType.WRITE_FAILED) {
-                    return new Failure(Kind.UNCONFIRMED, new WriteFailed(message));
+                    return new Failure(Kind.UNCONFIRMED, classifier.failed(FailureReason.WRITE_FAILED, message));
                 } else if (type != null && type.canFollowDeferredReply()) {
                     FailureReason reason =
                             type == ProblemType.OVERLOADED ? FailureReason.OVERLOADED : FailureReason.UNAVAILABLE;
-                    return new Failure(Kind.PARKED, EntityException.of(reason, RequestOutcome.UNKNOWN, message));
+                    return new Failure(Kind.PARKED, failed(reason, message));
                 }
-                return unknown(Kind.UNCONFIRMED, clause);
+                return classifier.unknown(Kind.UNCONFIRMED, clause);
             } else if (type == ProblemType.REJECTED) {
                 String code = problem.path("code").textValue();
                 return new Failure(
@@ -173,8 +183,23 @@ record Failure(Kind kind, RuntimeException exception) {
         private Failure unknown(Kind kind, String clause) {
             return new Failure(
                     kind,
-                    new AskTimeout(new AskTimeout.Circumstances(
-                            target.entityName(), target.requestName(), waited, "unknown", null, url + " " + clause)));
+                    new AskTimeout(
+                            new AskTimeout.Circumstances(
+                                    target.entityName(),
+                                    target.requestName(),
+                                    waited,
+                                    "unknown",
+                                    null,
+                                    url + " " + clause),
+                            outcome()));
+        }
+
+        private EntityException failed(FailureReason reason, String message) {
+            return EntityException.of(reason, outcome(), message);
+        }
+
+        private RequestOutcome outcome() {
+            return isQuery ? RequestOutcome.NOT_APPLIED : RequestOutcome.UNKNOWN;
         }
 
         private String notApplied(String clause) {

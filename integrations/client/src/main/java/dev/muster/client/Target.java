@@ -6,13 +6,16 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
+import dev.muster.sharding.foundation.schema.ValueShape;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One kind of request to one entity. */
 record Target(RequestJson json, String id) {
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
+    private static final List<String> WORKFLOW_READS = List.of("Workflow.GetStatus", "Workflow.AwaitEnd");
 
     String path() {
         // Proxies remove the segments "." and "..".
@@ -28,10 +31,20 @@ record Target(RequestJson json, String id) {
         return json.typeName() + "." + json.name();
     }
 
+    /** Returns whether the request is known to change nothing. For an application's queries, only a node can tell. */
+    boolean readsWorkflow() {
+        return json.bodyShape() instanceof ValueShape.Struct record && WORKFLOW_READS.contains(record.name());
+    }
+
+    /** Returns the outcome of a request that has run, but whose reply cannot be read. */
+    RequestOutcome outcomeOfUnreadReply() {
+        return readsWorkflow() ? RequestOutcome.NOT_APPLIED : RequestOutcome.APPLIED;
+    }
+
     EntityException undecodableReply(String detail, Throwable cause) {
         EntityException failure = EntityException.of(
                 FailureReason.UNSERIALIZABLE,
-                RequestOutcome.APPLIED,
+                outcomeOfUnreadReply(),
                 this + " has run, but its reply cannot be decoded" + detail);
         failure.initCause(cause);
         return failure;

@@ -21,6 +21,7 @@ import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.math.BigDecimal;
 import java.net.Socket;
@@ -56,6 +57,43 @@ class CallTest extends FakeServerFixture {
         assertThat(((EntityException) failure).outcome()).isEqualTo(RequestOutcome.UNKNOWN);
         assertThat(other.received()).isEmpty();
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {400, 403, 404, 409, 422})
+    void a_rejection_is_final_and_has_its_code_whatever_its_status(int status) throws Exception {
+        String document = FakeServer.document(ProblemType.REJECTED.uri(), status, "not-applied")
+                .replace("}", ",\"code\":\"gone\"}");
+        FakeServer server = server(FakeServer.respond(status, "application/problem+json", document));
+
+        assertThat(failureOf(counter(server.url()).once("k").ask(ADD)))
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        rejected -> assertThat(rejected.code()).contains("gone"));
+        assertThat(server.received()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TIMEOUT", "ENTITY_FAILED", "UNSERIALIZABLE", "WRITE_FAILED", "KEY_EXPIRED"})
+    void a_failed_query_has_the_usual_exception_and_no_effect(ProblemType type) throws Exception {
+        FakeServer server = server(problem(type.uri(), type.status(), "not-applied"));
+
+        assertThat(failureOf(counter(server.url()).ask(ADD))).isInstanceOfSatisfying(EntityException.class, failure -> {
+            assertThat(failure.reason().name()).isEqualTo(type.name());
+            assertThat(failure.outcome()).isEqualTo(RequestOutcome.NOT_APPLIED);
+        });
+    }
+
+    @Test
+    void a_wait_for_a_workflow_that_gets_no_response_had_no_effect() throws Exception {
+        MusterClient client = closeLater(builder(server(FakeServer.DROP).url()).build());
+
+        assertThat(failureOf(client.entity(Errand.class, "e").ask(Workflow.end())))
+                .isInstanceOfSatisfying(
+                        AskTimeout.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.NOT_APPLIED));
+    }
+
+    static final class Errand extends Workflow<Errand, String> {}
 
     @Test
     void a_later_refusal_does_not_hide_a_parked_attempt() throws Exception {

@@ -54,7 +54,7 @@ public final class ApiDefinition {
                             "the API has two requests named " + key + "; rename yours with @Wire");
                 }
                 if (other == null || exposure.isQuery()) {
-                    operations.put(key, Operation.of(exposure.type(), json, exposure.isQuery(), rejectionStatuses));
+                    operations.put(key, Operation.of(exposure, json, rejectionStatuses));
                 }
             }
         }
@@ -119,7 +119,7 @@ public final class ApiDefinition {
     }
 
     /** Returns the statuses that the application has given to the codes of rejections, ordered by code. */
-    public Map<String, Integer> rejectionStatuses() {
+    Map<String, Integer> rejectionStatuses() {
         return rejectionStatuses;
     }
 

@@ -1,17 +1,19 @@
 package dev.muster.runtime.api;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Json;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
-import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
@@ -21,31 +23,40 @@ public final class ApiProblem extends RuntimeException {
 
     private static final Logger LOG = OneLineLogger.of(ApiProblem.class);
     private static final int MAX_DETAIL_CHARS = 10_000;
-    private static final String UNKNOWN_OUTCOME_DETAIL =
-            "The request may or may not have taken effect. Retry it only with the same Idempotency-Key.";
+    private static final String KEY_ADVICE = "Retry it only with the same Idempotency-Key.";
+    private static final String KEY_EXPIRED_ADVICE = "This attempt did not run, but an earlier one may have.";
 
     private final ProblemType type;
     private final int status;
-    private final String code;
+    private final @Nullable String code;
     private final String field;
     private final boolean isOutcomeUnknown;
 
+    /** What a failure reveals about the effect of a request. */
+    enum Effects {
+        /** The request can change something, so the failure decides. */
+        POSSIBLE,
+        /** The request is a query. */
+        NONE,
+        /** The request is a query, but the caller would misread the outcome {@code not-applied}. */
+        NONE_UNSTATED
+    }
+
     public ApiProblem(ProblemType type, String detail) {
-        this(type, detail, "", type.isOutcomeUnknown());
+        this(type, detail, "");
     }
 
-    private ApiProblem(ProblemType type, String detail, String field, boolean isOutcomeUnknown) {
-        this(type, type.status(), "", detail, field, isOutcomeUnknown);
+    private ApiProblem(ProblemType type, String detail, String field) {
+        this(new FailureProblem(type, type.status(), null, detail, type.isOutcomeUnknown()), detail, field);
     }
 
-    private ApiProblem(
-            ProblemType type, int status, String code, String detail, String field, boolean isOutcomeUnknown) {
+    private ApiProblem(FailureProblem problem, String detail, String field) {
         super(Unicode.abbreviate(detail, MAX_DETAIL_CHARS), null, false, false);
-        this.type = type;
-        this.status = status;
-        this.code = code;
+        this.type = problem.type();
+        this.status = problem.status();
+        this.code = problem.code();
         this.field = field;
-        this.isOutcomeUnknown = isOutcomeUnknown;
+        this.isOutcomeUnknown = problem.isOutcomeUnknown();
     }
 
     ProblemType type() {
@@ -63,15 +74,14 @@ public final class ApiProblem extends RuntimeException {
 
     /** Converts what was thrown before the request was sent, and logs it if it is a fault of the application. */
     static ApiProblem ofUnsent(Throwable thrown) {
-        Throwable failure = unwrap(thrown);
+        Throwable failure = FailureProblem.unwrap(thrown);
         if (failure instanceof ApiProblem problem) {
             return problem;
         } else if (failure instanceof InvalidJsonException invalid) {
             if (invalid.getCause() != null) {
                 log(Level.DEBUG, "The application's code refused a request to the HTTP API", invalid);
             }
-            return new ApiProblem(
-                    ProblemType.INVALID_REQUEST, String.valueOf(invalid.getMessage()), invalid.field(), false);
+            return new ApiProblem(ProblemType.INVALID_REQUEST, String.valueOf(invalid.getMessage()), invalid.field());
         } else if (failure instanceof HttpProblem refusal) {
             return new ApiProblem(closestTypeTo(refusal.status()), String.valueOf(refusal.getMessage()));
         }
@@ -90,77 +100,46 @@ public final class ApiProblem extends RuntimeException {
         };
     }
 
-    /**
-     * Converts the failure of an ask or a watch. Its message contains member addresses and the text of other
-     * exceptions, so it is only logged, unless it is a rejection, which an entity writes for its caller.
-     */
+    /** Converts the failure of a request that can change something, if no status is mapped. */
     static ApiProblem ofSent(Throwable thrown) {
-        return ofSent(thrown, Map.of());
+        return ofSent(thrown, Effects.POSSIBLE, Map.of());
     }
 
-    static ApiProblem ofSent(Throwable thrown, Map<String, Integer> rejectionStatuses) {
-        Throwable failure = unwrap(thrown);
-        if (failure instanceof ApiProblem problem) {
-            return problem;
-        } else if (failure instanceof RequestRejected rejected
-                && rejected.code().isPresent()) {
-            String code = rejected.code().get();
-            return new ApiProblem(
-                    ProblemType.REJECTED,
-                    rejectionStatuses.getOrDefault(code, ProblemType.REJECTED.status()),
-                    code,
-                    rejected.safeMessage(),
-                    "",
-                    false);
+    /** Converts the failure of an ask or a watch, and logs it unless the entity's owner has. */
+    static ApiProblem ofSent(Throwable thrown, Effects effects, Map<String, Integer> rejectionStatuses) {
+        Throwable failure = FailureProblem.unwrap(thrown);
+        FailureProblem problem;
+        if (failure instanceof ApiProblem own) {
+            if (effects == Effects.POSSIBLE || !own.isOutcomeUnknown) {
+                return own;
+            }
+            problem = withoutCause(own.type);
         } else if (failure instanceof EntityException typed) {
-            return ofEntityFailure(typed);
-        }
-        log(Level.WARN, "A call to the HTTP API failed", failure);
-        return new ApiProblem(ProblemType.ENTITY_FAILED, UNKNOWN_OUTCOME_DETAIL);
-    }
-
-    private static ApiProblem ofEntityFailure(EntityException failure) {
-        // The entity's owner has logged the cause of a failed handler or write.
-        if (failure.reason() == FailureReason.TIMEOUT) {
-            LOG.debug("A call to the HTTP API timed out: {}", failure.getMessage());
-        } else if (failure.reason() == FailureReason.UNSERIALIZABLE) {
+            if (typed.reason() == FailureReason.TIMEOUT) {
+                LOG.debug("A call to the HTTP API timed out: {}", failure.getMessage());
+            } else if (typed.reason() == FailureReason.UNSERIALIZABLE) {
+                log(Level.WARN, "A call to the HTTP API failed", failure);
+            }
+            problem = FailureProblem.of(typed, FailureProblem.Place.API, rejectionStatuses);
+        } else {
             log(Level.WARN, "A call to the HTTP API failed", failure);
+            problem = withoutCause(ProblemType.ENTITY_FAILED);
         }
-        // The documents have no outcome "applied", and "unknown" calls for the same caution.
-        boolean mayHaveRun = failure.outcome() != RequestOutcome.NOT_APPLIED;
-        return new ApiProblem(typeOf(failure.reason()), detailOf(failure, mayHaveRun), "", mayHaveRun);
+        FailureProblem described = effects == Effects.POSSIBLE ? problem : problem.withoutEffect();
+        return new ApiProblem(effects == Effects.NONE ? described : problem, detailOf(described), "");
     }
 
-    private static ProblemType typeOf(FailureReason reason) {
-        return switch (reason) {
-            case REJECTED -> ProblemType.REJECTED;
-            case KEY_REUSED -> ProblemType.KEY_REUSED;
-            case KEY_EXPIRED -> ProblemType.KEY_EXPIRED;
-            case OVERLOADED -> ProblemType.OVERLOADED;
-            // The key's time has passed this node's check, so the clocks of the nodes differ and a retry can succeed.
-            case UNAVAILABLE, OVERTAKEN, KEY_FROM_THE_FUTURE -> ProblemType.UNAVAILABLE;
-            case ENTITY_FAILED -> ProblemType.ENTITY_FAILED;
-            case UNSERIALIZABLE -> ProblemType.UNSERIALIZABLE;
-            case WRITE_FAILED -> ProblemType.WRITE_FAILED;
-            case TIMEOUT -> ProblemType.TIMEOUT;
-        };
+    private static FailureProblem withoutCause(ProblemType type) {
+        return new FailureProblem(type, type.status(), null, type.title() + ".", true);
     }
 
-    private static String detailOf(EntityException failure, boolean mayHaveRun) {
-        return switch (failure.reason()) {
-            case REJECTED -> failure.safeMessage();
-            case KEY_REUSED ->
-                "This entity has already received the Idempotency-Key with another request or another body.";
-            case KEY_EXPIRED ->
-                "The request did not run now, but an earlier attempt may have. Check the entity's state.";
-            case KEY_FROM_THE_FUTURE ->
-                mayHaveRun
-                        ? UNKNOWN_OUTCOME_DETAIL
-                        : "The time of the first attempt is more than a minute ahead of the entity's clock. Try again later.";
-            case OVERLOADED -> mayHaveRun ? UNKNOWN_OUTCOME_DETAIL : failure.safeMessage() + " Try again later.";
-            case UNAVAILABLE, OVERTAKEN -> mayHaveRun ? UNKNOWN_OUTCOME_DETAIL : failure.safeMessage() + " Try again.";
-            case ENTITY_FAILED, UNSERIALIZABLE, WRITE_FAILED, TIMEOUT -> UNKNOWN_OUTCOME_DETAIL;
-        };
+    private static String detailOf(FailureProblem problem) {
+        if (!problem.isOutcomeUnknown()) {
+            return problem.detail();
+        }
+        return problem.type() == ProblemType.KEY_EXPIRED
+                ? problem.summary() + " " + KEY_EXPIRED_ADVICE
+                : problem.detail() + " " + KEY_ADVICE;
     }
 
     /** Logging calls methods of the exception, which the application may have overridden. */
@@ -176,17 +155,23 @@ public final class ApiProblem extends RuntimeException {
         }
     }
 
-    private static Throwable unwrap(Throwable thrown) {
-        return thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
-    }
-
     /** Returns the RFC 9457 problem document, on one line. */
     String toJson() {
-        return "{\"type\":" + Json.quote(type.uri()) + ",\"title\":" + Json.quote(type.title()) + ",\"status\":"
-                + status + (code.isEmpty() ? "" : ",\"code\":" + Json.quote(code))
-                + ",\"detail\":" + Json.quote(String.valueOf(getMessage())) + ",\"outcome\":"
-                + Json.quote(ProblemType.outcomeText(isOutcomeUnknown))
-                + (field.isEmpty() ? "" : ",\"field\":" + Json.quote(field)) + "}";
+        ObjectNode document = JsonNodeFactory.instance
+                .objectNode()
+                .put("type", type.uri())
+                .put("title", type.title())
+                .put("status", status)
+                // A detail can quote the caller's input, which may contain markup or unpaired surrogates.
+                .putRawValue("detail", new RawValue(Json.quote(String.valueOf(getMessage()))))
+                .put("outcome", ProblemType.outcomeText(isOutcomeUnknown));
+        if (code != null) {
+            document.put("code", code);
+        }
+        if (!field.isEmpty()) {
+            document.put("field", field);
+        }
+        return document.toString();
     }
 
     public ApiResponse toResponse() {

@@ -11,7 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Generates the OpenAPI 3.1 document of an API. The same declarations always give the same bytes. */
@@ -34,11 +36,18 @@ final class OpenApiDocument {
     private final OpenApiNames operationIds = new OpenApiNames();
     private final ObjectNode problemSchema = schemas.define("Problem", describeProblem());
 
-    private OpenApiDocument() {}
+    private final Map<String, Integer> rejectionStatuses;
+
+    private OpenApiDocument(Map<String, Integer> rejectionStatuses) {
+        this.rejectionStatuses = rejectionStatuses;
+    }
 
     /** Returns the document as JSON in UTF-8. */
     static byte[] generate(ApiDefinition definition) {
-        return new OpenApiDocument().describe(definition).toString().getBytes(StandardCharsets.UTF_8);
+        return new OpenApiDocument(definition.rejectionStatuses())
+                .describe(definition)
+                .toString()
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     private ObjectNode describe(ApiDefinition definition) {
@@ -197,15 +206,33 @@ final class OpenApiDocument {
 
     private void addProblems(ObjectNode responses, Set<ProblemType> impossible) {
         ObjectNode shared = components.withObjectProperty("responses");
+        Set<Integer> statuses = new TreeSet<>();
         for (ProblemType type : ProblemType.values()) {
             if (type != ProblemType.METHOD_NOT_ALLOWED && !impossible.contains(type)) {
-                String name = "Problem" + type.status();
-                responses.putObject(Integer.toString(type.status())).put("$ref", "#/components/responses/" + name);
-                if (!shared.has(name)) {
-                    shared.set(name, describeResponse(type.status()));
-                }
+                statuses.add(type.status());
             }
         }
+        if (!impossible.contains(ProblemType.REJECTED)) {
+            statuses.addAll(rejectionStatuses.values());
+        }
+        for (int status : statuses) {
+            String name = "Problem" + status;
+            responses.putObject(Integer.toString(status)).put("$ref", "#/components/responses/" + name);
+            if (!shared.has(name)) {
+                shared.set(name, describeResponse(status));
+            }
+        }
+    }
+
+    private String describeRejectionCodes(int status) {
+        String codes = rejectionStatuses.entrySet().stream()
+                .filter(mapping -> mapping.getValue() == status)
+                .map(mapping -> "`" + mapping.getKey() + "`")
+                .collect(Collectors.joining(" or "));
+        return codes.isEmpty()
+                ? ""
+                : " " + ProblemType.REJECTED.title() + " with the code " + codes + " (`" + ProblemType.REJECTED.uri()
+                        + "`, outcome `not-applied`).";
     }
 
     private ObjectNode describeResponse(int status) {
@@ -216,7 +243,8 @@ final class OpenApiDocument {
                 .map(type -> type.title() + " (`" + type.uri() + "`, outcome `" + type.outcome()
                         + (type.canFollowDeferredReply() ? "` or `unknown`)." : "`)."))
                 .collect(Collectors.joining(" "));
-        ObjectNode response = JsonNodeFactory.instance.objectNode().put("description", description);
+        ObjectNode response =
+                JsonNodeFactory.instance.objectNode().put("description", description + describeRejectionCodes(status));
         if (types.contains(ProblemType.OVERLOADED) || types.contains(ProblemType.UNAVAILABLE)) {
             response.putObject("headers")
                     .putObject("Retry-After")
@@ -246,8 +274,11 @@ final class OpenApiDocument {
                                 .toList())
                         .put(
                                 "description",
-                                "If this is `unknown`, the request may have taken effect, so retry it only with the same Idempotency-Key."));
+                                "If this is `unknown`, the request may have taken effect, so retry it only with the same Idempotency-Key. For a query it is `not-applied`."));
         properties.fieldNames().forEachRemaining(schema.putArray("required")::add);
+        properties.set(
+                "code",
+                OpenApiScalars.ofType("string").put("description", "The code of a rejection, if the entity gave one."));
         properties.set("field", OpenApiScalars.ofType("string").put("description", "The path of the invalid field."));
         return schema.put("additionalProperties", true);
     }

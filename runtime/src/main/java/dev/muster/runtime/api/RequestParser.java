@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +18,14 @@ final class RequestParser {
     static final long MAX_TIMEOUT_MILLIS = 300_000;
 
     private static final Pattern POSITIVE_INTEGER = Pattern.compile("[1-9][0-9]{0,17}");
-    private static final Pattern JSON_IN_UTF8 = Pattern.compile(
-            "application/json[ \\t]*(;[ \\t]*(charset=(utf-?8|\"utf-?8\"))?)?", Pattern.CASE_INSENSITIVE);
+    private static final Pattern JSON_TYPE = Pattern.compile("application/json", Pattern.CASE_INSENSITIVE);
+    private static final Pattern UTF_8 = Pattern.compile("utf-?8|\"utf-?8\"", Pattern.CASE_INSENSITIVE);
+
+    /** RFC 9110, section 5.6.6. The quantifiers are possessive, so a long header needs neither stack nor backtracking. */
+    private static final String TOKEN = "[\\w!#$%&'*+.^`|~-]++";
+
+    private static final Pattern PARAMETER =
+            Pattern.compile("[ \\t]*+;[ \\t]*+(?:(" + TOKEN + ")=(" + TOKEN + "|\"(?:[^\"\\\\]|\\\\.)*+\"))?+");
 
     /** The segments of {@code /entities/TYPE/ID/REQUEST}, which may be followed by {@code /watch}. */
     record Target(String type, String id, String request, boolean isWatch) {}
@@ -44,7 +52,7 @@ final class RequestParser {
         if (request.body().length == 0) {
             return request.body();
         } else if (caller.header("Content-Type")
-                .filter(JSON_IN_UTF8.asMatchPredicate())
+                .filter(RequestParser::isJsonInUtf8)
                 .isEmpty()) {
             throw new ApiProblem(
                     ProblemType.UNSUPPORTED_MEDIA_TYPE, "Send the body in UTF-8, with Content-Type: application/json.");
@@ -52,6 +60,41 @@ final class RequestParser {
             throw new ApiProblem(ProblemType.UNSUPPORTED_MEDIA_TYPE, "The body must not be compressed.");
         }
         return request.body();
+    }
+
+    /** Ignores all parameters but the charset, as RFC 8259 defines none. */
+    static boolean isJsonInUtf8(String contentType) {
+        String header = contentType.strip();
+        Matcher matcher = JSON_TYPE.matcher(header);
+        if (!matcher.lookingAt()) {
+            return false;
+        }
+        int position = matcher.end();
+        matcher.usePattern(PARAMETER);
+        while (position < header.length()) {
+            if (!matcher.region(position, header.length()).lookingAt()
+                    || ("charset".equalsIgnoreCase(matcher.group(1))
+                            && !UTF_8.matcher(matcher.group(2)).matches())) {
+                return false;
+            }
+            position = matcher.end();
+        }
+        return true;
+    }
+
+    /**
+     * Refuses a watch whose URL has a field of the query as a parameter of its own, because the field would silently get
+     * its default. Other parameters are ignored, because pages add tokens and cache busters.
+     */
+    static void refuseFieldsAsParameters(String rawQuery, Set<String> fields) {
+        for (String pair : rawQuery.split("&", -1)) {
+            String name = pair.split("=", 2)[0];
+            if (fields.contains(name) && !name.equals(WATCH_PARAMETER)) {
+                throw ApiProblem.invalid(
+                        "the field " + name + " cannot be a parameter of its own; send the query as JSON, as in ?"
+                                + WATCH_PARAMETER + "={\"" + name + "\":...}");
+            }
+        }
     }
 
     /** Returns the JSON of a watched query, which is a parameter because a browser's EventSource cannot send a body. */

@@ -18,6 +18,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ApiDefinition;
+import dev.muster.runtime.api.RejectionStatuses;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.durable.JournalDurableLog;
@@ -164,13 +165,20 @@ public final class NodeStartup {
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
             StartupPlan uncheckedPlan = StartupPlan.create(
                     declarations.settings(), declarations.tls(), declarations.dataSource(), application.entityTypes());
-            NodeApi api = new NodeApi(
-                    ApiDefinition.create(declarations.apis(), uncheckedPlan.config(), uncheckedPlan.protocol()));
+            ApiDefinition definition =
+                    ApiDefinition.create(declarations.apis(), uncheckedPlan.config(), uncheckedPlan.protocol());
+            NodeApi api = new NodeApi(definition);
+            Function<NodeComponents, Node> newNodeWithStatuses = components -> {
+                if (definition != null) {
+                    RejectionStatuses.install(definition, components.system());
+                }
+                return newNode.apply(components);
+            };
             long beginNanos = System.nanoTime();
             StartupPlan plan = uncheckedPlan.runPreflightChecks();
             JoinDeadline deadline = new JoinDeadline(plan.settings().network().joinTimeout());
             return deadline.retryWhileDissolved(
-                    () -> attemptStart(plan, application, api, newNode, deadline, beginNanos));
+                    () -> attemptStart(plan, application, api, newNodeWithStatuses, deadline, beginNanos));
         });
     }
 

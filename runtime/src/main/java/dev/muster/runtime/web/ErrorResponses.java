@@ -1,36 +1,53 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.Overloaded;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.foundation.json.FailureProblem;
+import java.util.Map;
 import org.slf4j.Logger;
 
 /** Converts what a route's handler throws to its response. */
 final class ErrorResponses {
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
+    private static final int MAX_DETAIL_CHARS = 1000;
 
     private ErrorResponses() {}
 
     /** Returns the response for what a handler has thrown. */
     static WebResponse of(Throwable thrown, WebRequest request) {
+        return of(thrown, request, Map.of());
+    }
+
+    /** Like {@link #of(Throwable, WebRequest)}, with the statuses that the codes of rejections have in the API. */
+    static WebResponse of(Throwable thrown, WebRequest request, Map<String, Integer> rejectionStatuses) {
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
             return WebResponse.problem(400, String.valueOf(thrown.getMessage()));
-        } else if (thrown instanceof Overloaded || isWrappedOverload(thrown)) {
-            // No outcome is stated, because the handler may have changed something before this ask.
-            return WebResponse.problem(503, "the service is overloaded").with("Retry-After", "1");
         } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
+        } else if (FailureProblem.unwrap(thrown) instanceof EntityException failure) {
+            FailureProblem problem = FailureProblem.of(failure, FailureProblem.Place.ROUTE, rejectionStatuses);
+            if (problem.status() != 500) {
+                return toResponse(problem);
+            }
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
         return WebResponse.problem(500, "the request failed; see the node's log for the cause");
     }
 
-    private static boolean isWrappedOverload(Throwable thrown) {
-        return (thrown instanceof CompletionException || thrown instanceof ExecutionException)
-                && thrown.getCause() instanceof Overloaded;
+    /** No outcome is stated, because the handler may have changed something before the ask that failed. */
+    private static WebResponse toResponse(FailureProblem problem) {
+        WebResponse response = WebResponse.of(problem.status(), "application/problem+json", Json.writeObject(json -> {
+            json.writeNumberField("status", problem.status());
+            json.writeStringField("title", problem.type().title());
+            json.writeStringField("detail", Unicode.truncate(problem.summary(), MAX_DETAIL_CHARS));
+            if (problem.code() != null) {
+                json.writeStringField("code", problem.code());
+            }
+        }));
+        return problem.status() == 503 ? response.with("Retry-After", "1") : response;
     }
 }

@@ -60,6 +60,29 @@ class ApiCallsTest {
     }
 
     @Test
+    void a_rejection_has_its_code_and_the_mapped_status_also_when_its_stored_reply_is_repeated() {
+        ApiHandler mapped = shop.open("", rules -> rules.rejectionStatus("too-full", 404));
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            ApiResponse response = post(mapped, "Till/coded/GetBelow", "{'limit':0}", "Idempotency-Key", "k");
+
+            assertThat(response.status()).isEqualTo(404);
+            assertThat(ShopApi.bodyOf(response).toString())
+                    .contains(ProblemType.REJECTED.uri(), "\"status\":404", "\"code\":\"too-full\"");
+        }
+    }
+
+    @Test
+    void a_wait_for_a_workflow_that_times_out_had_no_effect() {
+        post(api, "Purchase/patient/Start", "{'cents':1}");
+
+        ApiResponse response = post(api, "Purchase/patient/AwaitEnd", "", "Muster-Timeout-Ms", "50");
+
+        assertThat(response.status()).isEqualTo(504);
+        assertThat(ShopApi.bodyOf(response).toString()).contains("not-applied").doesNotContain("taken effect");
+    }
+
+    @Test
     void a_handler_that_throws_has_an_unknown_outcome() {
         assertProblem(post(api, "Till/crash/Crash", ""), ProblemType.ENTITY_FAILED);
     }

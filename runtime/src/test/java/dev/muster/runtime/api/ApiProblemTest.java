@@ -2,7 +2,11 @@ package dev.muster.runtime.api;
 
 import static dev.muster.runtime.api.ShopApi.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.FailureReason;
@@ -24,6 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
 class ApiProblemTest {
@@ -35,6 +41,63 @@ class ApiProblemTest {
         assertThat(problem.toJson())
                 .contains("\"status\":" + status, "\"outcome\":\"unknown\"")
                 .doesNotContain("secret", "Try again");
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TIMEOUT")
+    void a_failed_query_keeps_its_status_and_had_no_effect(FailureReason reason) {
+        EntityException failure = EntityException.of(reason, RequestOutcome.UNKNOWN, "no");
+
+        ApiResponse response =
+                ApiProblem.ofSent(failure, ApiProblem.Effects.NONE, Map.of()).toResponse();
+
+        assertThat(response.status())
+                .isEqualTo(ApiProblem.ofSent(failure).toResponse().status());
+        assertThat(ShopApi.bodyOf(response).toString())
+                .contains("not-applied")
+                .doesNotContain("may have", "Idempotency-Key");
+    }
+
+    @Test
+    void a_query_whose_reply_is_dropped_had_no_effect() {
+        ApiProblem dropped = new ApiProblem(ProblemType.TIMEOUT, "The request may have taken effect.");
+
+        assertThat(ApiProblem.ofSent(dropped, ApiProblem.Effects.NONE, Map.of()).toJson())
+                .contains("not-applied")
+                .doesNotContain("taken effect");
+    }
+
+    @Test
+    void a_detail_is_escaped_for_a_page() {
+        assertThat(ApiProblem.invalid("</script>\n").toJson()).contains("\\u003c/script>\\u000a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 401, 408, 410, 429, 500, 503})
+    void a_rejection_cannot_have_a_status_that_means_something_else(int status) {
+        assertThatIllegalArgumentException().isThrownBy(() -> new Api().rejectionStatus("gone", status));
+    }
+
+    @Test
+    void a_code_has_only_one_status() {
+        Api api = new Api().rejectionStatus("gone", 404).rejectionStatus("gone", 404);
+
+        assertThatIllegalArgumentException().isThrownBy(() -> api.rejectionStatus("gone", 422));
+    }
+
+    @Test
+    void the_openapi_document_lists_a_code_under_its_status() throws IOException {
+        ApiDefinition definition = ApiDefinition.create(
+                List.of(ShopApi::expose, api -> api.rejectionStatus("too-full", 422)),
+                ConfigFactory.load(),
+                ShopApi.PROTOCOL);
+
+        JsonNode document = new ObjectMapper().readTree(OpenApiDocument.generate(definition));
+
+        assertThat(document.at("/components/responses/Problem422/description").asText())
+                .contains("`too-full`");
+        assertThat(document.at("/components/schemas/Problem/properties").has("code"))
+                .isTrue();
     }
 
     @Test

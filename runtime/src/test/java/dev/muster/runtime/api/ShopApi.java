@@ -96,7 +96,9 @@ final class ShopApi implements AutoCloseable {
                 return new Add(100L * old.euros());
             });
             on(Get.class, get -> reply(state()));
-            on(GetBelow.class, get -> state() < get.limit() ? reply(state()) : reject("the till is too full"));
+            on(
+                    GetBelow.class,
+                    get -> state() < get.limit() ? reply(state()) : reject("too-full", "the till is too full"));
             on(Echo.class, echo -> reply(id()));
             on(Crash.class, crash -> {
                 throw new IllegalStateException("secret");

@@ -15,6 +15,13 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
     private static final Set<String> TRANSIENT_PROBLEMS =
             Set.of("overloaded", "request-timeout", "timeout", "unavailable", "write-failed");
 
+    /**
+     * The status does not identify these. The application chooses that of a rejection, and the others are
+     * {@code not-applied} only for a query.
+     */
+    private static final Set<String> ENTITY_PROBLEMS =
+            Set.of("rejected", "entity-failed", "unserializable", "key-expired");
+
     /** The status with which nginx reports a request that it abandoned after forwarding it. */
     private static final int CLIENT_CLOSED_REQUEST = 499;
 
@@ -44,7 +51,7 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
         String name = problem.path("type").asText().substring(PROBLEM_PREFIX.length());
         CtlExitCode exitCode = !problem.path("outcome").asText().equals("not-applied")
                 ? CtlExitCode.OUTCOME_UNKNOWN
-                : name.equals("rejected") // The application chooses the status of a rejection.
+                : ENTITY_PROBLEMS.contains(name)
                         ? CtlExitCode.FAILURE
                         : switch (status) {
                             case 409, 422 -> CtlExitCode.FAILURE;

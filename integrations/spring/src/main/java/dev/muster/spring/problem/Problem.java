@@ -1,6 +1,7 @@
 package dev.muster.spring.problem;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.crdt.LevelNotReached;
 import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
@@ -9,13 +10,21 @@ import dev.muster.crdt.WrongType;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.coordination.NotAcquired;
+import dev.muster.runtime.web.RetryStream;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.foundation.json.FailureProblem;
+import dev.muster.sharding.foundation.json.FailureProblem.Place;
+import dev.muster.sharding.foundation.json.ProblemType;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.springframework.http.HttpStatus;
@@ -27,88 +36,85 @@ import org.springframework.http.HttpStatus;
  * not sent to the client. The exception is the reason for a rejection, which an entity writes for its caller. The
  * status follows from the reason of a failure, and the {@code outcome} shows whether a retry is safe.
  */
-record Problem(int status, Outcome outcome, String detail, Throwable failure) {
+record Problem(
+        int status,
+        boolean isOutcomeUnknown,
+        String detail,
+        @Nullable String code,
+        Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
-    private static final int MAX_UNWRAP_DEPTH = 16;
     private static final int MAX_REASON_CHARS = 1000;
-    private static final String UNAVAILABLE_DETAIL = "The resource is temporarily unavailable.";
-    private static final String RETRY_ADVICE = " Try again later.";
 
-    /** Whether the failed operation is known to have had no effect, or may have been applied. */
-    enum Outcome {
-        NOT_APPLIED("not-applied"),
-        UNKNOWN("unknown");
+    /** What is sent to the client. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    record Response(int status, Map<String, String> headers, byte[] body) {}
 
-        private final String text;
-
-        Outcome(String text) {
-            this.text = text;
-        }
+    /** Like {@link #of(Throwable, Supplier)}, if no status is mapped. */
+    static @Nullable Problem of(Throwable thrown) {
+        return of(thrown, Map::of);
     }
 
     /**
-     * Returns the response, or null if {@code thrown} is not a Muster failure. Only {@code CompletionException} and
-     * {@code ExecutionException} are unwrapped, because an application that wraps a failure in its own exception has
-     * given it another meaning.
+     * Returns the problem, or null if {@code thrown} is not a Muster failure.
+     *
+     * @param rejectionStatuses called only for a rejection with a code, so that no other failure depends on the node
      */
-    static @Nullable Problem of(Throwable thrown) {
-        Throwable failure = thrown;
-        for (int depth = 0; depth < MAX_UNWRAP_DEPTH; depth++) {
-            Throwable cause = failure.getCause();
-            if (cause == null || !(failure instanceof CompletionException || failure instanceof ExecutionException)) {
-                return classify(failure);
-            }
-            failure = cause;
+    static @Nullable Problem of(Throwable thrown, Supplier<Map<String, Integer>> rejectionStatuses) {
+        Throwable failure = FailureProblem.unwrap(thrown);
+        if (failure instanceof EntityException typed) {
+            boolean hasCode =
+                    typed instanceof RequestRejected rejected && rejected.code().isPresent();
+            return of(
+                    FailureProblem.of(typed, Place.CONTROLLER, hasCode ? rejectionStatuses.get() : Map.of()), failure);
         }
-        return null;
+        return classify(failure);
+    }
+
+    private static Problem of(FailureProblem problem, Throwable failure) {
+        return new Problem(
+                problem.status(),
+                problem.isOutcomeUnknown(),
+                Unicode.truncate(problem.detail(), MAX_REASON_CHARS),
+                problem.code(),
+                failure);
     }
 
     private static @Nullable Problem classify(Throwable failure) {
-        if (failure instanceof EntityException typed) {
-            return ofEntityFailure(typed);
-        } else if (failure instanceof NotCaughtUp notCaughtUp && notCaughtUp.isLost()) {
-            return notApplied(409, "Data that this session has seen is lost. Start a new session.", failure);
+        if (failure instanceof NotCaughtUp notCaughtUp && notCaughtUp.isLost()) {
+            return new Problem(
+                    409, false, "Data that this session has seen is lost. Start a new session.", null, failure);
         } else if (failure instanceof TooLarge tooLarge) {
-            return notApplied(413, "A key or value is larger than " + tooLarge.most() + " bytes.", failure);
+            return new Problem(
+                    413, false, "A key or value is larger than " + tooLarge.most() + " bytes.", null, failure);
         } else if (failure instanceof NotAcquired
                 || failure instanceof NotCaughtUp
                 || failure instanceof RightsNotReceived) {
-            return notApplied(503, UNAVAILABLE_DETAIL + RETRY_ADVICE, failure);
+            return like(new NotOwner(""), failure);
         } else if (failure instanceof WrongType) {
-            return notApplied(500, "The operation failed because of an internal error.", failure);
+            return like(EntityException.of(FailureReason.ENTITY_FAILED, RequestOutcome.NOT_APPLIED, ""), failure);
         } else if (failure instanceof LevelNotReached) {
-            return unknownOutcome(504, "The operation was not confirmed in time.", failure);
+            return like(new AskTimeout(new AskTimeout.Circumstances("", "", Duration.ZERO, "", null, "")), failure);
         }
         return null;
     }
 
-    private static Problem ofEntityFailure(EntityException failure) {
-        int status = switch (failure.reason()) {
-            case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> 409;
-            case KEY_EXPIRED -> 410;
-            case ENTITY_FAILED, UNSERIALIZABLE -> 500;
-            case WRITE_FAILED -> 502;
-            case OVERLOADED, UNAVAILABLE, OVERTAKEN -> 503;
-            case TIMEOUT -> 504;
-        };
-        // The application's clients do not know about entities.
-        String detail = switch (failure.reason()) {
-            case OVERLOADED -> "The service is overloaded.";
-            case UNAVAILABLE, OVERTAKEN -> UNAVAILABLE_DETAIL;
-            default -> Unicode.truncate(failure.safeMessage(), MAX_REASON_CHARS);
-        };
-        return failure.outcome() == RequestOutcome.NOT_APPLIED
-                ? notApplied(status, status == 503 ? detail + RETRY_ADVICE : detail, failure)
-                : unknownOutcome(status, detail, failure);
+    /** Reports a failure of replicated data or of a lock like the failure of an ask that means the same to a client. */
+    private static Problem like(EntityException equivalent, Throwable failure) {
+        return of(FailureProblem.of(equivalent, Place.CONTROLLER, Map.of()), failure);
     }
 
-    private static Problem notApplied(int status, String detail, Throwable failure) {
-        return new Problem(status, Outcome.NOT_APPLIED, detail, failure);
-    }
-
-    private static Problem unknownOutcome(int status, String detail, Throwable failure) {
-        return new Problem(
-                status, Outcome.UNKNOWN, detail + " The operation may or may not have taken effect.", failure);
+    /**
+     * Returns the problem document, or a {@link RetryStream} if a browser's {@code EventSource} should try again.
+     *
+     * @param accept the request's {@code Accept} header, or null
+     */
+    Response toResponse(String method, @Nullable String accept) {
+        return RetryStream.replaces(status, method, accept)
+                ? new Response(
+                        200,
+                        Map.of("Content-Type", RetryStream.MEDIA_TYPE, "Cache-Control", "no-store"),
+                        RetryStream.body(new String(body(), StandardCharsets.UTF_8)))
+                : new Response(status, headers(), body());
     }
 
     Map<String, String> headers() {
@@ -126,15 +132,17 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
      * converters or on the {@code Accept} header.
      */
     byte[] body() {
-        return JsonNodeFactory.instance
+        ObjectNode document = JsonNodeFactory.instance
                 .objectNode()
                 .put("type", "about:blank")
                 .put("title", HttpStatus.valueOf(status).getReasonPhrase())
                 .put("status", status)
                 .put("detail", detail)
-                .put("outcome", outcome.text)
-                .toString()
-                .getBytes(StandardCharsets.UTF_8);
+                .put("outcome", ProblemType.outcomeText(isOutcomeUnknown));
+        if (code != null) {
+            document.put("code", code);
+        }
+        return document.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     /**
@@ -144,7 +152,7 @@ record Problem(int status, Outcome outcome, String detail, Throwable failure) {
     void log(String method, String path) {
         if (status == 500 || status == 502) {
             LOG.error("Responding with {} to [{} {}]", status, method, path, failure);
-        } else if (outcome == Outcome.UNKNOWN) {
+        } else if (isOutcomeUnknown) {
             LOG.warn("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
         } else {
             LOG.debug("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());

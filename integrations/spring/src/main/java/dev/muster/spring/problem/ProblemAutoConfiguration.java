@@ -1,5 +1,9 @@
 package dev.muster.spring.problem;
 
+import dev.muster.runtime.Node;
+import dev.muster.runtime.api.RejectionStatuses;
+import java.util.Map;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -20,13 +24,19 @@ import org.springframework.context.annotation.Configuration;
 final class ProblemAutoConfiguration {
     private ProblemAutoConfiguration() {}
 
+    /** Called on a failure and not earlier, because the node may depend on beans that need the web stack. */
+    private static Map<String, Integer> rejectionStatusesOf(ObjectProvider<Node> provider) {
+        Node node = provider.getIfUnique();
+        return node == null ? Map.of() : RejectionStatuses.of(node.system());
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
     @ConditionalOnClass(name = "org.springframework.web.servlet.DispatcherServlet")
     static final class Servlet {
         @Bean
-        ServletProblemResolver musterProblemResolver() {
-            return new ServletProblemResolver();
+        ServletProblemResolver musterProblemResolver(ObjectProvider<Node> node) {
+            return new ServletProblemResolver(() -> rejectionStatusesOf(node));
         }
     }
 
@@ -43,8 +53,8 @@ final class ProblemAutoConfiguration {
             })
     static final class Reactive {
         @Bean
-        ReactiveProblemHandler musterProblemHandler() {
-            return new ReactiveProblemHandler();
+        ReactiveProblemHandler musterProblemHandler(ObjectProvider<Node> node) {
+            return new ReactiveProblemHandler(() -> rejectionStatusesOf(node));
         }
     }
 }

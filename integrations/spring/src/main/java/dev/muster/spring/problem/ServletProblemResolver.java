@@ -3,6 +3,8 @@ package dev.muster.spring.problem;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.web.servlet.HandlerExceptionResolver;
@@ -14,6 +16,12 @@ import org.springframework.web.servlet.ModelAndView;
  * {@code @ResponseStatus} and {@code ResponseStatusException}.
  */
 final class ServletProblemResolver implements HandlerExceptionResolver, Ordered {
+    private final Supplier<Map<String, Integer>> rejectionStatuses;
+
+    ServletProblemResolver(Supplier<Map<String, Integer>> rejectionStatuses) {
+        this.rejectionStatuses = rejectionStatuses;
+    }
+
     @Override
     public int getOrder() {
         return LOWEST_PRECEDENCE;
@@ -22,16 +30,17 @@ final class ServletProblemResolver implements HandlerExceptionResolver, Ordered 
     @Override
     public @Nullable ModelAndView resolveException(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception thrown) {
-        Problem problem = Problem.of(thrown);
+        Problem problem = Problem.of(thrown, rejectionStatuses);
         if (problem == null || response.isCommitted()) {
             return null;
         }
-        byte[] body = problem.body();
+        Problem.Response sent = problem.toResponse(request.getMethod(), request.getHeader("Accept"));
+        byte[] body = sent.body();
         try {
             var out = response.getOutputStream();
             response.resetBuffer();
-            response.setStatus(problem.status());
-            problem.headers().forEach(response::setHeader);
+            response.setStatus(sent.status());
+            sent.headers().forEach(response::setHeader);
             response.setContentLength(body.length);
             out.write(body);
         } catch (IOException | IllegalStateException unwritable) {

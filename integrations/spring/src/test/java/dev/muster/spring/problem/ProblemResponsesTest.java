@@ -2,6 +2,7 @@ package dev.muster.spring.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
@@ -96,6 +97,24 @@ class ProblemResponsesTest {
         }
 
         @Test
+        void a_rejection_has_its_code_and_the_status_that_the_api_gives_it() throws Exception {
+            HttpResponse<String> response = get("/coded");
+
+            assertThat(response.statusCode()).isEqualTo(404);
+            assertThat(response.body()).contains("\"code\":\"no-show\"");
+        }
+
+        @Test
+        void a_browser_is_told_to_retry_a_stream_that_fails_temporarily() throws Exception {
+            HttpResponse<String> response = get("/events", "text/event-stream");
+
+            assertThat(response.statusCode()).isEqualTo(200);
+            assertThat(response.headers().firstValue("Content-Type").orElseThrow())
+                    .startsWith("text/event-stream");
+            assertThat(response.body()).contains("\"status\":503", "\nretry:");
+        }
+
+        @Test
         void an_overload_asks_for_a_retry() throws Exception {
             HttpResponse<String> response = get("/overloaded");
 
@@ -114,15 +133,26 @@ class ProblemResponsesTest {
         }
 
         private HttpResponse<String> get(String path) throws Exception {
+            return get(path, "*/*");
+        }
+
+        private HttpResponse<String> get(String path, String accept) throws Exception {
             URI uri =
                     URI.create("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path);
-            return client.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+            return client.send(
+                    HttpRequest.newBuilder(uri).header("Accept", accept).build(), HttpResponse.BodyHandlers.ofString());
         }
     }
 
     @EnableAutoConfiguration
     @Import({Show.class, Counter.class, Advice.class})
     static class BoxOffice {
+        @Bean
+        NodeCustomizer statuses() {
+            return node ->
+                    node.api(api -> api.expose(Show.class, Show.Book.class).rejectionStatus("no-show", 404));
+        }
+
         @Bean
         NodeCustomizer patience() {
             return NodeCustomizer.entitySettings(
@@ -172,6 +202,16 @@ class ProblemResponsesTest {
 
         @GetMapping("/overloaded")
         String overloaded() {
+            throw new Overloaded("1000 asks are waiting");
+        }
+
+        @GetMapping("/coded")
+        String coded() {
+            throw RequestRejected.withCode("no-show", "There is no such show.");
+        }
+
+        @GetMapping("/events")
+        ServerSentEvents events() {
             throw new Overloaded("1000 asks are waiting");
         }
 

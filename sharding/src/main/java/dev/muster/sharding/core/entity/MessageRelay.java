@@ -15,6 +15,7 @@ import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
@@ -149,7 +150,11 @@ final class MessageRelay {
                 message,
                 rejection == null
                         ? EncodedReply.success(typeContext.outboxSender().encodeReply(message, outcome.reply()))
-                        : EncodedReply.failure(ReplyStatus.REJECTED, String.valueOf(rejection.getMessage())));
+                        : FailureCodec.rejected(
+                                rejection instanceof RequestRejected rejected
+                                        ? rejected.code().orElse(null)
+                                        : null,
+                                String.valueOf(rejection.getMessage())));
     }
 
     /** Returns the rejection of a discarded message in the form in which it is stored while its handler is blocked. */
