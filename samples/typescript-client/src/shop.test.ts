@@ -120,10 +120,8 @@ test("an order can be watched from its start to its end", { timeout: 60_000 }, a
   const seats = readEvents<Record<string, string>>(seatWatch.data);
   assert.deepEqual((await seats.next()).value, {});
 
-  await shop.POST("/entities/Order/{id}/Start", {
-    params: order,
-    body: { customer: customer.path.id, concert: concert.path.id, seats: ["A1", "A2"], cents: 5000 },
-  });
+  const plan = { customer: customer.path.id, concert: concert.path.id, seats: ["A1", "A2"], cents: 5000 };
+  await shop.POST("/entities/Order/{id}/Start", { params: order, body: plan });
   const statusWatch = await shop.GET("/entities/Order/{id}/GetStatus/watch", { params: order, parseAs: "stream" });
   const statuses = readEvents<components["schemas"]["WorkflowStatus"]>(statusWatch.data);
   await readUntil(statuses, (status) => status.phase === "WAITING");
@@ -132,8 +130,10 @@ test("an order can be watched from its start to its end", { timeout: 60_000 }, a
   const end = await shop.POST("/entities/Order/{id}/AwaitEnd", {
     params: { ...order, header: { "Muster-Timeout-Ms": 30_000 } },
   });
+  const joined = await shop.POST("/entities/Order/{id}/Run", { params: order, body: plan });
   const taken = await shop.POST("/entities/Concert/{id}/Taken", { params: concert });
 
+  assert.equal(joined.response.status, 204);
   assert.equal(waiting.data?.step, "check out");
   assert.equal(checkOut.response.status, 204);
   assert.equal(end.data?.phase, "DONE");

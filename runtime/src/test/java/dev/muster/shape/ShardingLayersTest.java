@@ -65,7 +65,7 @@ class ShardingLayersTest {
             runtime:                bridge bridge.startup cluster.placement cluster.release
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
-            runtime.api:            foundation.json foundation.schema spi.RejectionCodes
+            runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
             runtime.consumer:       testkit.simulation
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal

@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.spi.ItemOptions;
+import dev.muster.sharding.spi.RejectionCodes;
 import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.spi.StepOptions;
 import dev.muster.sharding.spi.StoresState;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An entity that runs a graph of steps across other entities or external services, following the saga pattern. If a
@@ -37,7 +39,7 @@ import java.util.function.Function;
  *     }
  * }
  *
- * node.entity(Transfer.class, "17").ask(Transfer.start(new Transfer.Plan("ann", "bob", 500)));
+ * node.entity(Transfer.class, "17").ask(Transfer.run(new Transfer.Plan("ann", "bob", 500)));
  * }</pre>
  *
  * <p>The <em>plan</em> is the workflow's input and working state. Steps run in the order in which the constructor
@@ -61,6 +63,10 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Start")
     record Start<W extends Workflow<W, P>, P>(P plan) implements Request<W, WorkflowStatus>, WorkflowStart<P> {}
 
+    /** The name {@code Workflow.Run} belongs to the stored state. */
+    @Wire("Workflow.RunToEnd")
+    record Run<W extends Workflow<W, P>, P>(P plan) implements Request<W, P>, WorkflowStart<P> {}
+
     @Wire("Workflow.GetStatus")
     record GetStatus<W extends Workflow<W, P>, P>() implements Request<W, WorkflowStatus> {}
 
@@ -82,8 +88,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
             implements Request<W, Void> {}
 
     @Wire("Workflow.ChildEnded")
-    record ChildEnded<W extends Workflow<W, P>, P>(String childId, boolean isUndone, String reason)
-            implements Request<W, Void> {}
+    record ChildEnded<W extends Workflow<W, P>, P>(
+            String childId,
+            boolean isUndone,
+            String reason,
+            @Nullable String code) implements Request<W, Void> {}
 
     /**
      * Aborts a child on behalf of its parent.
@@ -141,6 +150,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @SuppressWarnings("unchecked") // The type parameters of the requests are those of this workflow.
     protected Workflow() {
         addHandler(Start.class, start -> runner.onStart(((Start<W, P>) start).plan()));
+        addHandler(Run.class, run -> runner.onRun(((Run<W, P>) run).plan()));
         addHandler(GetStatus.class, request -> reply(runner.status()));
         addHandler(AwaitEnd.class, request -> runner.onAwaitEnd());
         addHandler(AwaitResult.class, request -> runner.onAwaitResult());
@@ -161,7 +171,14 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
                 StartChild.class,
                 start -> runner.onStartAsChild(
                         ((StartChild<W, P>) start).plan(), start.parentType(), start.parentId(), start.depth()));
-        addHandler(ChildEnded.class, end -> runner.inputs().onChildEnded(end.childId(), end.isUndone(), end.reason()));
+        addHandler(
+                ChildEnded.class,
+                end -> runner.inputs()
+                        .onChildEnded(
+                                end.childId(),
+                                end.isUndone(),
+                                end.reason(),
+                                Objects.requireNonNullElse(end.code(), "")));
         addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason(), undo.mayComplete()));
         addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
@@ -177,16 +194,41 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /**
      * Returns a request that starts a workflow. Its reply is the status once the start has been stored; use
-     * {@link #end} to wait for completion.
+     * {@link #run} instead to wait for the outcome.
      *
      * <p>Starting is idempotent: if the workflow was already started with an equal plan, the reply is its current
-     * status. If it was started with a different plan, the request is rejected.
+     * status. If it was started with a different plan, the request is rejected with the code {@code plan-mismatch}.
      *
      * @param plan the input that is passed to the step functions
      * @throws NullPointerException if {@code plan} is null
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> start(P plan) {
         return new Start<>(Objects.requireNonNull(plan, "the plan of a workflow must not be null"));
+    }
+
+    /**
+     * Returns a request that starts a workflow and waits for its outcome. If the workflow ends {@code DONE}, the reply
+     * is its final plan. If it ends {@code UNDONE}, the request fails with a {@link RequestRejected} that has the
+     * workflow's reason, and the {@linkplain RequestRejected#code() code} of the step's rejection or else
+     * {@code workflow-undone}.
+     *
+     * <pre>{@code
+     * CompletionStage<Transfer.Plan> done = node.entity(Transfer.class, "17").ask(Transfer.run(plan), timeout);
+     * }</pre>
+     *
+     * <p>The ask's timeout ends only the wait, also for a workflow that is stuck. Send the request again to keep
+     * waiting, with or without an idempotency key: if the workflow was started with an equal plan, the request joins
+     * that run, whatever the steps have added to the plan since. A different plan is rejected with the code
+     * {@code plan-mismatch}.
+     *
+     * <p>Once the workflow has been erased, the request starts it again. If this request has started a workflow or
+     * waited for it, {@link #forgetAfter} therefore keeps it for at least one hour after its end.
+     *
+     * @param plan the input that is passed to the step functions
+     * @throws NullPointerException if {@code plan} is null
+     */
+    public static <W extends Workflow<W, P>, P> Request<W, P> run(P plan) {
+        return new Run<>(Objects.requireNonNull(plan, "the plan of a workflow must not be null"));
     }
 
     /** Returns a request that queries a workflow's current status. */
@@ -197,6 +239,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Returns a request that waits until a workflow has finished, and replies with its final status: {@code DONE} or
      * {@code UNDONE}. The ask's timeout applies, so pass a long enough one to {@link EntityRef#ask(Request, Duration)}.
+     *
+     * <p>The request also waits for the start. If the workflow has still not been started just before the timeout, or
+     * has been erased, the request is rejected with the code {@code unknown-workflow}.
      */
     public static <W extends Workflow<W, P>, P> Request<W, WorkflowStatus> end() {
         return new AwaitEnd<>();
@@ -543,6 +588,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * default, a finished workflow is kept until it receives {@link #forget}, so that a repeated {@link #start} cannot
      * run it again. For a {@linkplain #child child}, the time starts when its parent can no longer undo it.
      *
+     * <p>A workflow for which {@link #run} has waited is kept for at least one hour, so that a retry gets its outcome.
+     * One that has been watched is kept for at least five seconds, so that the watch sees its end.
+     *
      * @param duration how long to keep a finished workflow; zero or less erases it immediately, and a duration that is
      *     too long to represent means never
      * @throws IllegalStateException if the constructor has returned
@@ -649,7 +697,18 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * @param reason reported by {@link WorkflowStatus#reason()}; truncated to 500 characters
      */
     protected final <R> WorkflowAction<R> refuse(String reason) {
-        return new WorkflowAction<>(Wiring.actions().refuse(sanitizeReason(reason)));
+        return new WorkflowAction<>(Wiring.actions().refuse("", sanitizeReason(reason)));
+    }
+
+    /**
+     * Like {@link #refuse(String)}, with a code. If the workflow is undone for it, {@link #run} fails with that code.
+     *
+     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#reject(String, String)}
+     * @throws IllegalArgumentException if the code is not valid
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <R> WorkflowAction<R> refuse(String code, String reason) {
+        return new WorkflowAction<>(Wiring.actions().refuse(RejectionCodes.requireValid(code), sanitizeReason(reason)));
     }
 
     /**
@@ -728,8 +787,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
-        public Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason) {
-            return new ChildEnded<W, P>(childId, isUndone, reason);
+        public Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason, String code) {
+            return new ChildEnded<W, P>(childId, isUndone, reason, code);
         }
 
         @Override

@@ -65,7 +65,8 @@ class WorkflowReleasesTest {
     void a_retired_loop_is_noticed_in_a_state_from_an_earlier_version() {
         Harness flow = amendingWhenTheLoopIsRetired();
         WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
-        flow.kit.restartFromState(new WorkflowState<>(new Plan(""), null, 0, state.progress(), null, null, null));
+        flow.kit.restartFromState(
+                new WorkflowState<>(new Plan(""), null, 0, state.progress(), null, null, null, null, false));
 
         flow.kit.ask(Scripted.skip("amend"));
 
@@ -284,8 +285,8 @@ class WorkflowReleasesTest {
                 .onTimeout("charge"));
         flow.kit.advance(ofSeconds(6));
         WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
-        flow.kit.restartFromState(
-                new WorkflowState<>(new Plan(""), null, 0, state.progress(), state.flow(), state.history(), null));
+        flow.kit.restartFromState(new WorkflowState<>(
+                new Plan(""), null, 0, state.progress(), state.flow(), state.history(), null, null, false));
 
         refunds.last().complete("refunded");
 

@@ -185,7 +185,8 @@ class WorkflowSignalsTest {
                 "",
                 List.of(),
                 List.of("note"));
-        flow.kit.restartFromState(new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress, null, null, null));
+        flow.kit.restartFromState(
+                new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress, null, null, null, null, false));
 
         quotes.last().complete("9");
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.client.Shop.Counter;
 import dev.muster.client.Shop.Mirror;
+import dev.muster.client.Shop.Refund;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
@@ -65,6 +66,25 @@ class RealNodeTest {
 
         assertThat(node.entity(Counter.class, id).once(key).await(new Counter.Add(1)))
                 .isEqualTo(1);
+    }
+
+    @Test
+    void a_run_returns_the_final_plan() {
+        Refund.Plan plan = new Refund.Plan("refunded", 4);
+
+        assertThat(client.entity(Refund.class, "run").await(Refund.run(plan))).isEqualTo(plan);
+    }
+
+    @Test
+    void a_wait_for_an_unknown_workflow_is_rejected() {
+        assertThatThrownBy(() -> client.entity(Refund.class, "mistyped")
+                        .ask(Refund.end(), Duration.ofSeconds(2))
+                        .toCompletableFuture()
+                        .join())
+                .cause()
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        rejected -> assertThat(rejected.code()).contains("unknown-workflow"));
     }
 
     @Test

@@ -34,6 +34,7 @@ final class ShopNode {
                                         Mirror.Crash.class,
                                         Mirror.Measure.class)
                                 .exposeWorkflow(Refund.class)
+                                .exposeResult(Refund.class)
                                 .authorize(call -> !call.id().equals("private")
                                         || call.caller().header("Authorization").equals(Optional.of("Bearer secret"))))
                 .start();

@@ -8,6 +8,7 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.spi.RejectionCodes;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -48,6 +49,8 @@ public final class Api {
 
     private final Map<String, Integer> rejectionStatuses = new TreeMap<>();
     private final List<Exposure> exposures = new ArrayList<>();
+    private final Set<Class<?>> workflows = new LinkedHashSet<>();
+    private final Set<Class<?>> workflowsWithResult = new LinkedHashSet<>();
     private final Set<String> origins = new LinkedHashSet<>();
     private @Nullable Function<Caller, Optional<String>> authenticator;
     private @Nullable Predicate<ApiCall> authorizer;
@@ -93,20 +96,33 @@ public final class Api {
     }
 
     /**
-     * Exposes a workflow's {@code Start}, whose body is the plan, its {@code GetStatus}, which can be watched, its
+     * Exposes a workflow's {@code Run} and {@code Start}, whose body is the plan, its {@code GetStatus}, which can be watched, its
      * {@code AwaitEnd}, and the listed signals. Repairs such as {@link Workflow#skip} cannot be exposed.
      *
-     * <p>The caller sets every component of the plan. If some are working state, check them in {@link #authorize}.
+     * <p>The caller sets every component of the plan. If some are working state, check them in {@link #authorize},
+     * which gets the plan for both requests. {@code Run} responds with no content unless you call {@link #exposeResult}.
      */
     @SafeVarargs
     public final <W extends Workflow<W, P>, P> Api exposeWorkflow(
             Class<W> type, Class<? extends Request<W, ?>>... signals) {
+        workflows.add(type);
         add(type, RequestJson.workflowStartClass(), false);
         add(type, Workflow.<W, P>status().getClass(), true);
         add(type, Workflow.<W, P>end().getClass(), false);
         for (Class<?> signal : signals) {
             add(type, signal, false);
         }
+        return this;
+    }
+
+    /**
+     * Makes a workflow's {@code Run} respond with the final plan, instead of status 204. Every caller that may start
+     * the workflow can then read all that its steps keep in the plan.
+     *
+     * @param type a workflow that is also passed to {@link #exposeWorkflow}; otherwise the node does not start
+     */
+    public <W extends Workflow<W, P>, P> Api exposeResult(Class<W> type) {
+        workflowsWithResult.add(Objects.requireNonNull(type, "type"));
         return this;
     }
 
@@ -208,7 +224,19 @@ public final class Api {
     }
 
     Map<String, Integer> rejectionStatuses() {
-        return Collections.unmodifiableMap(new TreeMap<>(rejectionStatuses));
+        Map<String, Integer> statuses = new TreeMap<>(rejectionStatuses);
+        if (!workflows.isEmpty()) {
+            statuses.putIfAbsent(WorkflowRuntime.UNKNOWN_CODE, 404);
+        }
+        return Collections.unmodifiableMap(statuses);
+    }
+
+    Set<Class<?>> workflows() {
+        return workflows;
+    }
+
+    Set<Class<?>> workflowsWithResult() {
+        return workflowsWithResult;
     }
 
     Info info() {

@@ -40,7 +40,7 @@ public final class ApiCall {
         return id;
     }
 
-    /** Returns the request record, after any upcast. For the start of a workflow, it returns the plan. */
+    /** Returns the request record, after any upcast. For a workflow's {@code Start} and {@code Run}, it returns the plan. */
     public Object request() {
         return request;
     }

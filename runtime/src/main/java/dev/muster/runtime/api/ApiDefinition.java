@@ -58,6 +58,25 @@ public final class ApiDefinition {
                 }
             }
         }
+        addRuns(api, protocol);
+    }
+
+    /** Adds each workflow's {@code Run}, unless the application exposes a request of its own under that name. */
+    private void addRuns(Api api, ProtocolTable protocol) {
+        for (Class<?> type : api.workflowsWithResult()) {
+            if (!api.workflows().contains(type)) {
+                throw new IllegalArgumentException(
+                        type.getSimpleName() + " is passed to exposeResult(...), but not to exposeWorkflow(...)");
+            }
+        }
+        for (Class<?> type : api.workflows()) {
+            Api.Exposure exposure = new Api.Exposure(type, RequestJson.workflowRunClass(), false);
+            for (RequestJson run : describe(exposure, protocol)) {
+                RequestJson json = api.workflowsWithResult().contains(type) ? run : run.withoutReply();
+                operations.putIfAbsent(
+                        key(json.typeName(), json.name()), Operation.of(exposure, json, rejectionStatuses));
+            }
+        }
     }
 
     /**

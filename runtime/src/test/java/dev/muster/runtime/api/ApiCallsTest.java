@@ -150,6 +150,33 @@ class ApiCallsTest {
     }
 
     @Test
+    void a_run_responds_with_the_final_plan_only_if_the_result_is_exposed() {
+        ApiHandler withResult = shop.open("", rules -> rules.exposeResult(ShopApi.Purchase.class));
+        CompletableFuture<ApiResponse> run = send(api, request("Purchase/run/Run", "{'cents':5}"));
+        await().atMost(PATIENCE)
+                .until(() -> post(api, "Purchase/run/Approve", "{'by':'ann'}").status() == 204);
+
+        assertThat(run.join().status()).isEqualTo(204);
+        assertThat(bodyOf(post(withResult, "Purchase/run/Run", "{'cents':5}"))).hasToString("{\"cents\":5}");
+    }
+
+    @Test
+    void the_hook_that_checks_the_plan_of_a_start_also_checks_that_of_a_run() {
+        ApiHandler guarded =
+                shop.open("", rules -> rules.authorize(call -> !(call.request() instanceof ShopApi.Purchase.Plan)));
+
+        assertProblem(post(guarded, "Purchase/guarded/Run", "{'cents':5}"), ProblemType.FORBIDDEN);
+    }
+
+    @Test
+    void a_wait_for_an_unknown_workflow_is_not_found() {
+        ApiResponse response = post(api, "Purchase/mistyped/AwaitEnd", "", "Muster-Timeout-Ms", "2000");
+
+        assertThat(response.status()).isEqualTo(404);
+        assertThat(bodyOf(response).path("code").asText()).isEqualTo("unknown-workflow");
+    }
+
+    @Test
     void a_workflow_is_started_signaled_watched_and_awaited() {
         assertThat(post(api, "Purchase/p/Start", "{'cents':5}").status()).isEqualTo(200);
         List<String> events = watch("Purchase/p/GetStatus", "");

@@ -13,7 +13,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Gives the HTTP API the JSON form of the requests in a node's protocol. */
 public final class ExposedRequests {
-    private static final Set<String> EXPOSABLE_WORKFLOW_REQUESTS = Set.of("Start", "GetStatus", "AwaitEnd");
+    private static final Set<String> EXPOSABLE_WORKFLOW_REQUESTS = Set.of("Start", "Run", "GetStatus", "AwaitEnd");
 
     private ExposedRequests() {}
 
@@ -32,7 +32,7 @@ public final class ExposedRequests {
         if (request.getEnclosingClass() == Workflow.class
                 && !EXPOSABLE_WORKFLOW_REQUESTS.contains(request.getSimpleName())) {
             throw new IllegalArgumentException(request.getSimpleName() + " of " + protocol.name()
-                    + " cannot be exposed; the API offers a workflow's start, status, end and signals");
+                    + " cannot be exposed; the API offers a workflow's start, run, status, end and signals");
         }
         List<RequestJson> versions = RequestJson.ofAllVersions(protocol, entityClass, request);
         if (versions.isEmpty()) {

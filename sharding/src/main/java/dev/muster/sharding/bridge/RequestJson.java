@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One version of a request as the HTTP API carries it: its names in the path, and the JSON form of its body and its
- * reply, as described at {@link JsonCodec}. The body of a workflow's {@code Start} is the plan. Thread safe.
+ * reply, as described at {@link JsonCodec}. The body of a workflow's {@code Start} or {@code Run} is the plan. Thread safe.
  */
 public final class RequestJson {
-    private static final String WORKFLOW_PREFIX = "Workflow.";
     private static final Class<?> WORKFLOW_START = startWorkflow("").getClass();
+    private static final Class<?> WORKFLOW_RUN = runWorkflow("").getClass();
     private static final byte[] EMPTY_OBJECT = {'{', '}'};
 
     private final String typeName;
@@ -39,14 +39,30 @@ public final class RequestJson {
             Class<?> entityClass, Class<?> version, Class<?> handled, @Nullable UnaryOperator<Object> upcast) {
         String wireName = WireNames.versionedNameOf(version);
         this.typeName = WireNames.nameOf(entityClass);
-        this.name =
-                version.getEnclosingClass() == Workflow.class ? wireName.substring(WORKFLOW_PREFIX.length()) : wireName;
+        this.name = version.getEnclosingClass() == Workflow.class ? version.getSimpleName() : wireName;
         this.requestClass = version;
         this.body = new JsonCodec(
-                version == WORKFLOW_START ? planCodecOf(entityClass) : TypeCodec.ofRequest(entityClass, version));
+                WorkflowStart.class.isAssignableFrom(version)
+                        ? planCodecOf(entityClass)
+                        : TypeCodec.ofRequest(entityClass, version));
         this.reply = new JsonCodec(TypeCodec.ofReply(entityClass, handled));
         this.handledCodec = TypeCodec.ofRequest(entityClass, handled);
         this.upcast = upcast;
+    }
+
+    private RequestJson(RequestJson original, JsonCodec reply) {
+        this.typeName = original.typeName;
+        this.name = original.name;
+        this.requestClass = original.requestClass;
+        this.body = original.body;
+        this.reply = reply;
+        this.handledCodec = original.handledCodec;
+        this.upcast = original.upcast;
+    }
+
+    /** Returns this request with a reply that has no content. */
+    public RequestJson withoutReply() {
+        return new RequestJson(this, new JsonCodec(TypeCodec.of(Void.class)));
     }
 
     Class<?> requestClass() {
@@ -86,6 +102,11 @@ public final class RequestJson {
         return WORKFLOW_START;
     }
 
+    /** Returns the class of the requests that {@link Workflow#run} creates. */
+    public static Class<?> workflowRunClass() {
+        return WORKFLOW_RUN;
+    }
+
     /** Returns the entity type's segment of the path. */
     public String typeName() {
         return typeName;
@@ -118,6 +139,8 @@ public final class RequestJson {
         Object value = body.readStrictly(json.length == 0 ? EMPTY_OBJECT : json);
         if (requestClass == WORKFLOW_START) {
             return startWorkflow(value);
+        } else if (requestClass == WORKFLOW_RUN) {
+            return runWorkflow(value);
         }
         try {
             return (Request<?, ?>) (upcast == null ? value : upcast.apply(value));
@@ -170,5 +193,10 @@ public final class RequestJson {
     @SuppressWarnings({"unchecked", "rawtypes"}) // The plan was decoded as the plan type of the workflow.
     private static Request<?, ?> startWorkflow(Object plan) {
         return Workflow.<Workflow, Object>start(plan);
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"}) // The plan was decoded as the plan type of the workflow.
+    private static Request<?, ?> runWorkflow(Object plan) {
+        return Workflow.<Workflow, Object>run(plan);
     }
 }

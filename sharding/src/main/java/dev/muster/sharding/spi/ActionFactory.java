@@ -31,5 +31,5 @@ public interface ActionFactory {
 
     DeclaredAction nothing();
 
-    DeclaredAction refuse(String reason);
+    DeclaredAction refuse(String code, String reason);
 }

@@ -13,13 +13,16 @@ public interface WorkflowRuntime<P> {
     /** Failure and abort reasons are truncated to this number of characters. */
     int MAX_REASON_LENGTH = 500;
 
+    /** The code of the rejection that ends a wait for a workflow that has not been started or has been erased. */
+    String UNKNOWN_CODE = "unknown-workflow";
+
     /** Handles the outcomes of steps. */
     interface Inputs {
         Effect<Void> onStepDeadline(int stepTurn);
 
         Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected);
 
-        Effect<Void> onChildEnded(String childId, boolean isUndone, String reason);
+        Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code);
     }
 
     /** Handles the interventions of an operator or a parent. */
@@ -49,6 +52,8 @@ public interface WorkflowRuntime<P> {
     void resume();
 
     Effect<WorkflowStatus> onStart(P plan);
+
+    Effect<P> onRun(P plan);
 
     Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth);
 

@@ -1,6 +1,6 @@
 package dev.muster.sharding.spi;
 
-/** The request that starts a workflow, whose class is not accessible outside the API package. */
+/** A request that starts a workflow, whose class is not accessible outside the API package. */
 public interface WorkflowStart<P> {
     P plan();
 }

@@ -128,7 +128,11 @@ public final class ServiceCallAttempt {
         String reason = cause == null
                 ? ""
                 : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
-        Result result = cause == null ? Result.success(value) : isRejected ? Result.rejection(reason) : null;
+        Result result = cause == null
+                ? Result.success(value)
+                : cause instanceof RequestRejected rejected
+                        ? Result.rejection(rejected.code().orElse(""), reason)
+                        : null;
         if (cause == null) {
             success.complete(true);
         }

@@ -39,7 +39,11 @@ public sealed interface StepAction extends DeclaredAction {
 
     record Nothing() implements StepAction {}
 
-    record Refuse(String reason) implements StepAction {}
+    record Refuse(String code, String reason) implements StepAction {
+        Refuse(String reason) {
+            this("", reason);
+        }
+    }
 
     /** Starts a child workflow with the request that {@code encodeStart} returns for the child's depth. */
     record StartChild(String typeName, IntFunction<EncodedValue> encodeStart) implements StepAction {}

@@ -59,7 +59,7 @@ public final class StepActions implements ActionFactory {
     }
 
     @Override
-    public StepAction refuse(String reason) {
-        return new StepAction.Refuse(reason);
+    public StepAction refuse(String code, String reason) {
+        return new StepAction.Refuse(code, reason);
     }
 }

@@ -217,6 +217,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         String key = run.idempotencyKey();
         String rejection = result.rejectionReason();
         if (rejection != null) {
+            transition.noteRejection(run, result.rejectionCode());
             saga.onStepRejected(progress.turn(), rejection, context.nowMillis());
             context.runAfterCommit(() -> context.stepResults().remove(key));
             return true;
@@ -291,7 +292,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         throw new ReleaseMismatchException(failure);
     }
 
-    Effect<Void> onRejected(String tag, String reason) {
+    Effect<Void> onRejected(String tag, String code, String reason) {
         StepRun<P> run = transition.findRun(tag.replace(BranchRun.CHILD_COMMAND_SUFFIX, ""));
         if (run == null) {
             if (!tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX)) {
@@ -299,13 +300,14 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             }
             return new Effect.Done();
         }
+        transition.noteRejection(run, code);
         run.saga().onStepRejected(run.progress().turn(), reason, context.nowMillis());
         return transition.toWrite().thenDone();
     }
 
     /** Handles the report of a child that has completed or has been undone. */
     @Override
-    public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason) {
+    public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code) {
         BranchRun<P> branch = transition.activeBranches().stream()
                 .filter(candidate ->
                         candidate.hasChild() && candidate.child().id().equals(childId))
@@ -320,6 +322,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done(); // The child completed before the request to undo it arrived.
         }
         if (isUndone && !isCompensation) {
+            transition.noteRejection(branch, code);
             branch.saga().failWithoutEffect(UndoContext.Cause.REFUSED, reason, context.nowMillis());
         } else if (!isCompensation && branch.definition().hasKeepFunction()) {
             transition.fetchChildResult(branch);

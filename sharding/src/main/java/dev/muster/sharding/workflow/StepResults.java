@@ -24,19 +24,21 @@ public final class StepResults {
     public static final class Result {
         private final @Nullable Object value;
         private final @Nullable String rejectionReason;
+        private final String rejectionCode;
         private int unconfirmedWrites;
 
-        private Result(@Nullable Object value, @Nullable String rejectionReason) {
+        private Result(@Nullable Object value, String rejectionCode, @Nullable String rejectionReason) {
+            this.rejectionCode = rejectionCode;
             this.value = value;
             this.rejectionReason = rejectionReason;
         }
 
         public static Result success(@Nullable Object value) {
-            return new Result(value, null);
+            return new Result(value, "", null);
         }
 
-        public static Result rejection(String reason) {
-            return new Result(null, reason);
+        public static Result rejection(String code, String reason) {
+            return new Result(null, code, reason);
         }
 
         public @Nullable Object value() {
@@ -46,6 +48,11 @@ public final class StepResults {
         /** Returns the reason if the step was rejected, and null if it succeeded. */
         public @Nullable String rejectionReason() {
             return rejectionReason;
+        }
+
+        /** Returns the code of the rejection, or an empty string. */
+        public String rejectionCode() {
+            return rejectionCode;
         }
 
         /** Returns whether several writes of the result in a row have not committed. */

@@ -55,6 +55,7 @@ final class Transition<P> {
     private @Nullable FanOut<P> fanOut;
     private boolean repeatsReport;
     private boolean isSkipped;
+    private String rejectionCode;
 
     /** Every branch that was in progress at some point of this transition, in the order of their start. */
     private final List<BranchRun<P>> branches = new ArrayList<>();
@@ -69,6 +70,7 @@ final class Transition<P> {
         this.before = before;
         this.main = new MainRun<>(context, before);
         this.plan = before.currentPlan();
+        this.rejectionCode = before.rejectionCode();
         this.standingBranches = new StandingBranches<>(context, before.currentDecisions());
         this.pinnedPlans = new PinnedPlans(before.currentDecisions().pinnedPlans());
         main.saga().setLookahead(this::lookAhead);
@@ -145,6 +147,13 @@ final class Transition<P> {
 
     void onSkipped() {
         isSkipped = true;
+    }
+
+    /** Notes the code of a rejection that a run's saga is about to get, unless an earlier failure has decided. */
+    void noteRejection(StepRun<P> run, String code) {
+        if (run.progress().phase() == SagaPhase.RUNNING && !main.saga().isFailing()) {
+            rejectionCode = code;
+        }
     }
 
     boolean repeatsReport() {
@@ -366,9 +375,10 @@ final class Transition<P> {
                             .filter(name -> saga.canContinue() && !usedSignals.contains(name))
                             .toList()));
         }
-        return new TransitionWriter<>(
-                        this, (plan == null ? before : before.withPlan(plan)).withSaga(saga, decisions(pinnedPlans)))
-                .prepareWrite();
+        WorkflowState<P> after = (plan == null ? before : before.withPlan(plan))
+                .withSaga(saga, decisions(pinnedPlans))
+                .withRejectionCode(rejectionCode);
+        return new TransitionWriter<>(this, after).prepareWrite();
     }
 
     /** A signal counts for one pass, so one that {@code keep} has failed on is dropped when its step ends otherwise. */
@@ -429,6 +439,7 @@ final class Transition<P> {
         } else if (action instanceof StepAction.Choice choice && !progress.isUnclear()) {
             saga.onChoice(choice.target(), nowMillis);
         } else if (action instanceof StepAction.Refuse rejection) {
+            noteRejection(run, rejection.code());
             saga.onRejectedByStepFunction(rejection.reason(), nowMillis);
         } else if (action instanceof StepAction.StepFunctionFailed failed) {
             saga.onUserCodeFailed(failed.reason());

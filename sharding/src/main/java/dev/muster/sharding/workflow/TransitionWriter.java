@@ -6,7 +6,10 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.FanOutState;
@@ -15,6 +18,7 @@ import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.function.Function;
 import org.slf4j.Logger;
 
 /**
@@ -126,15 +130,30 @@ final class TransitionWriter<P> {
         WorkflowStatus status = context.statusOf(after);
         context.endWaiters().replyAll(status);
         context.resultWaiters().replyAll(new WorkflowResult<>(status, Objects.requireNonNull(after.currentPlan())));
+        if (status.phase() == WorkflowStatus.Phase.DONE) {
+            context.runWaiters().replyAll(after.currentPlan());
+        } else {
+            BehaviorOutput.Reject undone = WorkflowRejections.undone(after);
+            context.runWaiters().rejectAll(undone.code(), undone.reason());
+        }
         ParentLink parent = after.flowOrEmpty().parent();
         if (parent != null && !parent.isReleased()) {
-            sendUntagged(
-                    new EntityName(parent.type(), parent.id()),
-                    context.host()
-                            .createChildEndedRequest(
-                                    context.name().id(),
-                                    status.phase() == WorkflowStatus.Phase.UNDONE,
-                                    status.reason()));
+            sendUntagged(new EntityName(parent.type(), parent.id()), reportToParent(status));
+        }
+    }
+
+    /** Omits the code while a release that cannot read it is running, because the write would wait for its end. */
+    private Request<?, ?> reportToParent(WorkflowStatus status) {
+        Function<String, Request<?, ?>> withCode = code -> context.host()
+                .createChildEndedRequest(
+                        context.name().id(), status.phase() == WorkflowStatus.Phase.UNDONE, status.reason(), code);
+        Request<?, ?> report = withCode.apply(after.rejectionCode());
+        try {
+            OutboxTarget.of(context.host().self())
+                    .requireReadable(context.name().type(), context.encodeOwnRequest(report));
+            return report;
+        } catch (ReleaseMismatchException unreadable) {
+            return withCode.apply("");
         }
     }
 

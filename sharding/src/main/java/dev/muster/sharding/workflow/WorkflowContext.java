@@ -9,6 +9,7 @@ import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.workflow.saga.SagaProgress;
@@ -29,8 +30,9 @@ final class WorkflowContext<P> {
     private final StepInvoker invoker;
     private final WorkflowSignals signals;
     private final ServiceCalls calls = new ServiceCalls(this);
-    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue();
-    private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue();
+    private final DeferredReplyQueue endWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
+    private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
+    private final DeferredReplyQueue runWaiters = new DeferredReplyQueue();
 
     WorkflowContext(
             EntityBehavior behavior,
@@ -80,6 +82,14 @@ final class WorkflowContext<P> {
 
     DeferredReplyQueue resultWaiters() {
         return resultWaiters;
+    }
+
+    DeferredReplyQueue runWaiters() {
+        return runWaiters;
+    }
+
+    private @Nullable EncodedReply rejectionIfUnknown() {
+        return storedState().plan() == null ? WorkflowRejections.unknown(name) : null;
     }
 
     WorkflowEnvironment environment() {

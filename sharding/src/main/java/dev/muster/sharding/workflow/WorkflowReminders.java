@@ -40,6 +40,12 @@ public final class WorkflowReminders<P> {
     /** The minimum interval at which a dropped or extended deadline is checked again, in case of a rollback. */
     private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
+    /** Covers the longest ask, whose request Muster resends by itself if the workflow moves. */
+    private static final Duration MIN_RETENTION_FOR_RETRIES = Duration.ofHours(1);
+
+    /** A watch skips to the newest reply, so it would miss an end that is erased between two of its polls. */
+    private static final Duration MIN_RETENTION_FOR_WATCHES = Duration.ofSeconds(5);
+
     private static final String WAKEUP_REMINDER = WorkflowType.REMINDER_PREFIX + "next";
     public static final String DEADLINE_REMINDER = WorkflowType.REMINDER_PREFIX + "deadline";
     static final String ERASURE_REMINDER = WorkflowType.REMINDER_PREFIX + "end";
@@ -161,12 +167,19 @@ public final class WorkflowReminders<P> {
             retention = Duration.ZERO;
         }
         if (retention != null && isErasable(after) && !isErasable(before)) {
-            write.remind(ERASURE_REMINDER, retention, Workflow.forget());
+            write.remind(ERASURE_REMINDER, Collections.max(List.of(retention, minRetention())), Workflow.forget());
         } else if (before.progress().phase() == SagaPhase.NEW
                 && context.signals().contains(ERASURE_REMINDER)
                 && after.plan() != null) {
             write.cancelReminder(ERASURE_REMINDER); // It was set for the requests that arrived before the start.
         }
+    }
+
+    private Duration minRetention() {
+        if (after.isKeptForRetries()) {
+            return MIN_RETENTION_FOR_RETRIES;
+        }
+        return context.behavior().hasBeenWatched() ? MIN_RETENTION_FOR_WATCHES : Duration.ZERO;
     }
 
     static boolean isErasable(WorkflowState<?> state) {

@@ -8,6 +8,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.TaggedReplyHandler;
@@ -16,8 +17,10 @@ import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.spi.WorkflowRuntime;
+import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.workflow.saga.ParentLink;
 import dev.muster.sharding.workflow.saga.Saga;
+import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
 import java.util.List;
@@ -113,11 +116,44 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     public Effect<WorkflowStatus> onStart(P plan) {
         P initialPlan = context().storedState().plan();
         if (initialPlan == null) {
-            return start(plan, null).thenReply(context()::statusOf);
+            return start(initialStateOf(plan), null).thenReply(context()::statusOf);
         }
-        return isSameStart(initialPlan, host.createStartRequest(plan))
+        return isSamePlan(initialPlan, plan)
                 ? new Effect.Reply<>(status())
-                : new Effect.Reject<>(context().name() + " was started with another plan");
+                : WorkflowRejections.planMismatch(context().name());
+    }
+
+    @Override
+    public Effect<P> onRun(P plan) {
+        WorkflowState<P> state = context().storedState();
+        P initialPlan = state.plan();
+        if (initialPlan == null) {
+            return thenAwaitOutcome(start(initialStateOf(plan).keptForRetries(), null));
+        } else if (!isSamePlan(initialPlan, plan)) {
+            return WorkflowRejections.planMismatch(context().name());
+        } else if (state.isFinished()) {
+            return outcomeOf(state) instanceof BehaviorOutput.Reject undone
+                    ? new Effect.Reject<>(undone.reason(), undone.code())
+                    : new Effect.Reply<>(plan());
+        } else if (state.isKeptForRetries() || definition.retention() == null) {
+            return replyLater(context().runWaiters());
+        }
+        return thenAwaitOutcome(host.prepareSave(state.keptForRetries()));
+    }
+
+    @SuppressWarnings("unchecked") // The behavior does not send an output as the reply, but performs it.
+    private Effect<P> thenAwaitOutcome(Persisted<WorkflowState<P>> write) {
+        Effect<?> effect = write.thenReply(this::outcomeOf);
+        return (Effect<P>) effect;
+    }
+
+    private BehaviorOutput outcomeOf(WorkflowState<P> state) {
+        if (!state.isFinished()) {
+            return new BehaviorOutput.DeferReply(context().runWaiters());
+        }
+        return state.progress().phase() == SagaPhase.DONE
+                ? new BehaviorOutput.Reply(state.currentPlan())
+                : WorkflowRejections.undone(state);
     }
 
     @Override
@@ -127,15 +163,17 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
             return new Effect.Reject<>(context().name() + " was started before its parent could start it");
         }
         try {
-            return start(plan, parent).thenDone();
+            return start(initialStateOf(plan), parent).thenDone();
         } catch (UnserializableMessage unstorable) { // It is thrown before a write is prepared.
             return new Effect.Reject<>(context().name() + " cannot store its plan: " + unstorable.getMessage());
         }
     }
 
-    private Persisted<WorkflowState<P>> start(P plan, @Nullable ParentLink parent) {
-        WorkflowState<P> started =
-                context().storedState().withInitialPlan(plan, context().nowMillis());
+    private WorkflowState<P> initialStateOf(P plan) {
+        return context().storedState().withInitialPlan(plan, context().nowMillis());
+    }
+
+    private Persisted<WorkflowState<P>> start(WorkflowState<P> started, @Nullable ParentLink parent) {
         context().invoker().requireStorable(started);
         Transition<P> transition = new Transition<>(context(), started);
         Saga saga = transition.main().saga();
@@ -146,13 +184,15 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         return transition.toWrite();
     }
 
+    @SuppressWarnings("unchecked") // The request was decoded for this type of workflow.
     @Override
     public boolean isRepeatedStart(Object request) {
         P stored = context().storedState().plan();
-        return stored != null && request instanceof Request<?, ?> other && isSameStart(stored, other);
+        return stored != null && request instanceof WorkflowStart<?> start && isSamePlan(stored, (P) start.plan());
     }
 
-    private boolean isSameStart(P stored, Request<?, ?> request) {
+    private boolean isSamePlan(P stored, P plan) {
+        Request<?, ?> request = host.createStartRequest(plan);
         Request<?, ?> start = host.createStartRequest(stored);
         try {
             return start.equals(request)
@@ -250,7 +290,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public Effect<Void> onRejected(String tag, String reason) {
-        return inputs().onRejected(tag, reason);
+    public Effect<Void> onRejected(String tag, @Nullable String code, String reason) {
+        return inputs().onRejected(tag, code == null ? "" : code, reason);
     }
 }

@@ -12,12 +12,14 @@ import java.util.Set;
 /** Describes a workflow class to the codec and the entity core, and recognizes workflows in stored schemas. */
 public record WorkflowType(Class<?> workflowClass, List<String> steps) implements ProcessType {
     /** The built-in requests that contain the plan only as the state or the start request does. */
-    public static final Set<String> PLAN_COPIES = Set.of("Workflow.AwaitResult", "Workflow.StartChild");
+    public static final Set<String> PLAN_COPIES =
+            Set.of("Workflow.AwaitResult", "Workflow.StartChild", WorkflowType.RUN_REQUEST);
 
     /** Begins the name of each reminder that a workflow sets for its own use. */
     static final String REMINDER_PREFIX = "workflow: ";
 
     private static final String START_REQUEST = "Workflow.Start";
+    private static final String RUN_REQUEST = "Workflow.RunToEnd";
 
     public static JavaType planTypeOf(Class<?> workflowClass) {
         return WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1];
@@ -38,8 +40,8 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
     }
 
     @Override
-    public String startRequestName() {
-        return START_REQUEST;
+    public boolean isStart(String requestName) {
+        return requestName.equals(START_REQUEST) || requestName.equals(RUN_REQUEST);
     }
 
     @Override

@@ -12,10 +12,10 @@ class StepResultsTest {
     @Test
     void the_first_result_of_a_step_wins() {
         results.addIfAbsent("key", paid);
-        results.addIfAbsent("key", Result.rejection("already paid"));
+        results.addIfAbsent("key", Result.rejection("", "already paid"));
         results.expectLateResult("key");
 
-        assertThat(results.addLateResult("key", Result.rejection("already paid")))
+        assertThat(results.addLateResult("key", Result.rejection("", "already paid")))
                 .isFalse();
         assertThat(results.get("key")).isSameAs(paid);
     }

@@ -12,14 +12,17 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
+import dev.muster.sharding.workflow.saga.SagaPhase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -47,6 +50,9 @@ final class GraphWorkload {
     private final List<SentSignal> signals = new ArrayList<>();
     private final Set<String> erasedIds = new HashSet<>();
     private int startCount;
+
+    /** What the callers of {@link Workflow#run} have been told, by the name of the run. */
+    private final Map<String, SagaPhase> outcomes = new HashMap<>();
 
     /** The releases of the application, and the one that is running. */
     record Releases(Function<Release, Node.Builder> builders, Supplier<Release> running, boolean hasLargePlan) {}
@@ -257,7 +263,23 @@ final class GraphWorkload {
         List<String> lines = releases.hasLargePlan()
                 ? Collections.nCopies(100, "line ".repeat(40))
                 : Collections.nCopies(dice.between(0, 1), "line");
-        send(0, id, Workflow.<Root, Plan>start(new Plan("run" + startCount++, 0, 0, 0, -1, new ArrayList<>(lines))));
+        Plan plan = new Plan("run" + startCount++, 0, 0, 0, -1, new ArrayList<>(lines));
+        if (app.seed() % 2 == 0) {
+            send(0, id, Workflow.<Root, Plan>start(plan));
+            return;
+        }
+        String name = "run" + (startCount - 1);
+        app.entity(GraphWorkflow.typeOf(0), id)
+                .ask(Workflow.<Root, Plan>run(plan), Duration.ofHours(1))
+                .whenComplete((result, failure) -> {
+                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    if (cause == null) {
+                        outcomes.put(name, SagaPhase.DONE);
+                    } else if (cause instanceof RequestRejected rejected
+                            && !rejected.code().equals(Optional.of("plan-mismatch"))) {
+                        outcomes.put(name, SagaPhase.UNDONE);
+                    }
+                });
     }
 
     /** Returns the step at which a run is, or null if the running release lacks it. */
@@ -439,6 +461,13 @@ final class GraphWorkload {
     }
 
     private void checkOutcomes() {
+        for (Run run : ledger.runs()) {
+            SagaPhase reported = outcomes.get(run.name);
+            ledger.require(
+                    reported == null || reported == run.progress().phase(),
+                    "The caller of a run must get its final outcome",
+                    run);
+        }
         Set<Integer> usedSignals = new HashSet<>();
         for (Run run : ledger.runs()) {
             if (run.id != null) {

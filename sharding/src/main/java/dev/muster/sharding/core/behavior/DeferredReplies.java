@@ -1,5 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -81,6 +83,21 @@ public final class DeferredReplies {
         public void failOverloaded() {
             complete(waiting -> waiting.replyTo()
                     .replyEncoded(FailureCodec.evicted(waiting.label(), DeferredReplyQueue.MAX_WAITING, false)));
+        }
+
+        @Override
+        public void abandon(EncodedReply failure) {
+            complete(waiting -> waiting.replyTo().replyEncoded(failure));
+        }
+
+        @Override
+        public @Nullable ExpiringAsk ask() {
+            return delivery.expiringAsk();
+        }
+
+        @Override
+        public boolean isGone() {
+            return delivery.replyTo().isFinished() || delivery.replyTo().remainingMillis() == 0;
         }
 
         private void complete(Consumer<RequestDelivery> sendReply) {

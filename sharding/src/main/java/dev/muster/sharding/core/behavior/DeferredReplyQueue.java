@@ -1,11 +1,16 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.spi.WaitingReplies;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +18,11 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 public final class DeferredReplyQueue implements WaitingReplies {
+    /** The most time that a rejection gets to reach a caller before its timeout. */
+    private static final long MAX_RETURN_MILLIS = 500;
+
     private final Deque<Caller> callers = new ArrayDeque<>();
+    private final Supplier<@Nullable EncodedReply> rejectionAtDeadline;
 
     /** Null until there is one. */
     private @Nullable Deque<Caller> keyedCallers;
@@ -26,10 +35,73 @@ public final class DeferredReplyQueue implements WaitingReplies {
 
         /** Fails the request as overloaded, because it was evicted from a full queue. */
         void failOverloaded();
+
+        /** Ends the wait with a failure that is not stored, so that a retry runs the handler again. */
+        void abandon(EncodedReply failure);
+
+        /** Returns the ask that waits, or null if the sender has no timeout. */
+        @Nullable
+        ExpiringAsk ask();
+
+        /** Returns whether the caller has stopped waiting. */
+        boolean isGone();
     }
 
-    /** Adds a caller. If the queue is full, the oldest caller is evicted and fails as overloaded. */
+    public DeferredReplyQueue() {
+        this(() -> null);
+    }
+
+    /**
+     * Creates a queue that can tell a caller why it has waited in vain.
+     *
+     * @param rejectionAtDeadline returns what a caller gets just before its timeout, or null to let it time out
+     */
+    public DeferredReplyQueue(Supplier<@Nullable EncodedReply> rejectionAtDeadline) {
+        this.rejectionAtDeadline = rejectionAtDeadline;
+    }
+
+    /**
+     * Rejects the callers that are about to time out, if the queue currently has a rejection for them.
+     *
+     * @return when to call this again, or null if there is no need to until a caller is added
+     */
+    public @Nullable Duration rejectCallersAtDeadline() {
+        EncodedReply rejection = rejectionAtDeadline.get();
+        if (rejection == null) {
+            return null;
+        }
+        long nextMillis = Long.MAX_VALUE;
+        for (Caller caller : allCallers()) {
+            ExpiringAsk ask = caller.ask();
+            long remainingMillis = ask == null ? -1 : ask.callerRemainingMillis();
+            if (ask == null || remainingMillis < 0) {
+                continue;
+            }
+            long dueMillis = remainingMillis - Math.min(MAX_RETURN_MILLIS, ask.timeoutMillis() / 4);
+            if (dueMillis > 0) {
+                nextMillis = Math.min(nextMillis, dueMillis);
+            } else {
+                callers.remove(caller);
+                caller.abandon(rejection);
+            }
+        }
+        return nextMillis == Long.MAX_VALUE ? null : Duration.ofMillis(nextMillis);
+    }
+
+    /**
+     * Adds a caller. A full queue first drops the callers that have stopped waiting. If there are none, the oldest
+     * caller is evicted and fails as overloaded.
+     */
     public void add(Caller caller) {
+        if (callers.size() >= MAX_WAITING) {
+            for (Iterator<Caller> waiting = callers.iterator(); waiting.hasNext(); ) {
+                Caller next = waiting.next();
+                if (next.isGone()) {
+                    waiting.remove();
+                    next.failOverloaded();
+                }
+            }
+        }
         if (callers.size() >= MAX_WAITING) {
             callers.remove().failOverloaded();
         }
@@ -68,12 +140,17 @@ public final class DeferredReplyQueue implements WaitingReplies {
     }
 
     private void completeAll(Consumer<Caller> action) {
-        List<Caller> waiting = new ArrayList<>(callers);
-        if (keyedCallers != null) {
-            waiting.addAll(keyedCallers);
-            keyedCallers = null;
-        }
+        List<Caller> waiting = allCallers();
+        keyedCallers = null;
         callers.clear();
         waiting.forEach(action);
+    }
+
+    private List<Caller> allCallers() {
+        List<Caller> all = new ArrayList<>(callers);
+        if (keyedCallers != null) {
+            all.addAll(keyedCallers);
+        }
+        return all;
     }
 }

@@ -130,10 +130,7 @@ public final class DeliveryTracker {
             IdempotencyKey key, RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
         StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
         if (storedReply != null) {
-            // A release that changes the components of a plan also changes the fingerprint of a true retry.
-            IdempotencyKey first = key.hasOtherContentThan(storedReply.key()) && handlers.isRepeatedStart(request)
-                    ? key
-                    : storedReply.key();
+            IdempotencyKey first = handlers.keyToCompare(storedReply.key(), key, request);
             EncodedReply refusal = KeyReuse.check(protocol, first, storedReply.requestName(), delivery, request);
             delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
         } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
@@ -239,12 +236,15 @@ public final class DeliveryTracker {
         }
         applyEvents.run();
         List<StoredReply> answered = List.of();
-        if (currentInput instanceof IdempotentRequest idempotent) {
-            EncodedReply answer = toStoredReply(idempotent.request(), behavior.computeReplyBeforeWrite());
+        BehaviorOutput reply = storedReplyRequestType() == null ? null : behavior.computeReplyBeforeWrite();
+        // A deferred reply is stored with a later write.
+        boolean isDeferred = reply instanceof BehaviorOutput.DeferReply;
+        if (reply != null && !isDeferred && currentInput instanceof IdempotentRequest idempotent) {
+            EncodedReply answer = toStoredReply(idempotent.request(), reply);
             answered = List.of(
                     new StoredReply(idempotent.key(), WireNames.nameOf(idempotent.request()), nowMillis, answer));
-        } else if (currentInput instanceof KeyedMessage keyedMessage) {
-            EncodedReply answer = toStoredReply(keyedMessage.request(), behavior.computeReplyBeforeWrite());
+        } else if (reply != null && !isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
+            EncodedReply answer = toStoredReply(keyedMessage.request(), reply);
             entries.add(
                     0,
                     new HandledMessage(

@@ -56,6 +56,8 @@ public final class EntityBehavior {
     private @Nullable String id;
     private @Nullable EntityEnvironment environment;
     private @Nullable PendingWrite pendingWrite;
+
+    private boolean hasBeenWatched;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
@@ -236,6 +238,7 @@ public final class EntityBehavior {
      * anything else, that is discarded and the query is rejected.
      */
     public BehaviorOutput evaluateQuery(Object request) {
+        hasBeenWatched = true;
         List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));
         BehaviorOutput last = outputs.get(outputs.size() - 1);
         String problem = null;
@@ -251,6 +254,11 @@ public final class EntityBehavior {
             problem = "replied with null, which a subscriber cannot receive; reply with an Optional";
         }
         return problem == null ? last : rejectQuery(request, problem);
+    }
+
+    /** Returns whether this instance has evaluated a query for a watch. */
+    public boolean hasBeenWatched() {
+        return hasBeenWatched;
     }
 
     /** Returns whether the last handler has asked for a write or an erasure that has not ended yet. */
@@ -315,8 +323,9 @@ public final class EntityBehavior {
      * Runs the handler for the rejection of one of this entity's outbox messages. Returns null if no handler is
      * registered.
      */
-    public @Nullable List<BehaviorOutput> receiveRejection(String tag, Object message, String reason) {
-        return runResponseHandler(message, handlers.findRejectionHandler(tag, message, reason));
+    public @Nullable List<BehaviorOutput> receiveRejection(
+            String tag, Object message, @Nullable String code, String reason) {
+        return runResponseHandler(message, handlers.findRejectionHandler(tag, message, code, reason));
     }
 
     private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {

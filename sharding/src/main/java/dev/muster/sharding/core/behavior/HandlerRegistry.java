@@ -5,6 +5,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -153,17 +154,24 @@ public final class HandlerRegistry {
 
     /** Returns the handler for the rejection of an outbox message, bound to its arguments, or null if there is none. */
     @Nullable
-    Supplier<Effect<?>> findRejectionHandler(String tag, Object message, String reason) {
+    Supplier<Effect<?>> findRejectionHandler(String tag, Object message, @Nullable String code, String reason) {
         TaggedReplyHandler tagged = findTaggedHandler(tag);
         if (tagged != null) {
-            return () -> tagged.onRejected(tag, reason);
+            return () -> tagged.onRejected(tag, code, reason);
         }
         var handler = responseHandlers == null ? null : responseHandlers.rejections.get(message.getClass());
         return handler == null ? null : () -> handler.apply(message, reason);
     }
 
-    /** See {@link TaggedReplyHandler#isRepeatedStart}. */
-    public boolean isRepeatedStart(Object request) {
+    /**
+     * Returns the key whose content a copy of a request must have. That is the first key, unless the copy repeats the
+     * start of a process: a release that changes the components of a plan also changes the fingerprint of a true retry.
+     */
+    public IdempotencyKey keyToCompare(IdempotencyKey first, IdempotencyKey copy, Object request) {
+        return copy.hasOtherContentThan(first) && isRepeatedStart(request) ? copy : first;
+    }
+
+    private boolean isRepeatedStart(Object request) {
         return responseHandlers != null
                 && responseHandlers.tagged != null
                 && responseHandlers.tagged.isRepeatedStart(request);

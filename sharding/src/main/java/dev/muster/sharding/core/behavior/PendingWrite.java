@@ -59,10 +59,15 @@ record PendingWrite(
                 outputs.stream().filter(BehaviorOutput.Pipe.class::isInstance).count();
     }
 
-    /** Returns the reply for the caller. Runs the user's reply function unless the reply was precomputed. */
+    /**
+     * Returns the reply for the caller. Runs the user's reply function unless the reply was precomputed. One of Muster's
+     * own reply functions may return an output instead of a value, to reject the request or defer its reply.
+     */
     BehaviorOutput computeReply() {
-        return precomputedReply == null
-                ? new BehaviorOutput.Reply(replyFunction == null ? null : replyFunction.apply(nextState))
-                : precomputedReply;
+        if (precomputedReply != null) {
+            return precomputedReply;
+        }
+        Object reply = replyFunction == null ? null : replyFunction.apply(nextState);
+        return reply instanceof BehaviorOutput output ? output : new BehaviorOutput.Reply(reply);
     }
 }

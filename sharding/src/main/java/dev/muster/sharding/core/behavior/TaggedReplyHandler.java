@@ -37,7 +37,7 @@ public interface TaggedReplyHandler {
     Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
 
     /** Handles the receiver's rejection. */
-    Effect<Void> onRejected(String tag, String reason);
+    Effect<Void> onRejected(String tag, @Nullable String code, String reason);
 
     /** Returns the reminders to add to a write that stores only a reply. */
     List<DeliveryEntry> entriesForStoredReply();

@@ -74,6 +74,8 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     private @Nullable DeferredReplies deferredReplies;
 
+    private @Nullable DeadlineRejections deadlineRejections;
+
     /** Null until the reply to a keyed request or a stored message is deferred. */
     private @Nullable ParkedRequests parked;
 
@@ -502,6 +504,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         if (relay != null) {
             relay.close();
         }
+        if (deadlineRejections != null) {
+            deadlineRejections.close();
+        }
         if (deferredReplies != null) {
             deferredReplies.close();
         }
@@ -558,6 +563,13 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
                 deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
             } else {
                 getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
+            }
+            Duration delay = output.replies().rejectCallersAtDeadline();
+            if (delay != null) {
+                if (deadlineRejections == null) {
+                    deadlineRejections = new DeadlineRejections(mailbox);
+                }
+                deadlineRejections.schedule(output.replies(), delay);
             }
         }
         finishCurrentInput();

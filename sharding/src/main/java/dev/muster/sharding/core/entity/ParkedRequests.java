@@ -10,6 +10,7 @@ import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -100,7 +101,11 @@ final class ParkedRequests {
         if (replaced != null) {
             replaced.returnForRetry(ReturnCause.SUPERSEDED);
         } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
-            bySource.values().iterator().next().failOverloaded();
+            bySource.values().stream()
+                    .filter(Parked::isGone)
+                    .findFirst()
+                    .orElseGet(() -> bySource.values().iterator().next())
+                    .failOverloaded();
         }
         bySource.put(parked.id.source(), parked);
         parked.join(delivery);
@@ -298,9 +303,13 @@ final class ParkedRequests {
 
         @Nullable
         EncodedReply checkReuse(RequestDelivery delivery, Object request) {
-            return key instanceof IdempotencyKey first
-                    ? KeyReuse.check(typeContext.protocol(), first, WireNames.nameOf(requestType), delivery, request)
-                    : null;
+            if (!(key instanceof IdempotencyKey first)) {
+                return null;
+            }
+            IdempotencyKey compared = delivery.key() instanceof IdempotencyKey copy
+                    ? behavior.handlers().keyToCompare(first, copy, request)
+                    : first;
+            return KeyReuse.check(typeContext.protocol(), compared, WireNames.nameOf(requestType), delivery, request);
         }
 
         void join(RequestDelivery delivery) {
@@ -326,6 +335,22 @@ final class ParkedRequests {
         @Override
         public void failOverloaded() {
             send(FailureCodec.evicted(mailbox.label(), DeferredReplyQueue.MAX_KEYED, true));
+        }
+
+        @Override
+        public void abandon(EncodedReply failure) {
+            send(failure);
+        }
+
+        @Override
+        public @Nullable ExpiringAsk ask() {
+            return copies.isEmpty() ? null : copies.getLast().expiringAsk();
+        }
+
+        @Override
+        public boolean isGone() {
+            ExpiringAsk ask = ask();
+            return ask != null && ask.hasExpired();
         }
 
         private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {

@@ -10,6 +10,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
 import java.util.List;
@@ -85,7 +86,8 @@ final class ReminderRunner {
                 () -> answer.status() == ReplyStatus.SUCCESS
                         ? behavior.receiveReply(
                                 message.tag(), sent, typeContext.outboxSender().decodeReply(message, answer.value()))
-                        : behavior.receiveRejection(message.tag(), sent, answer.text()));
+                        : behavior.receiveRejection(
+                                message.tag(), sent, FailureCodec.decodeCode(answer.value()), answer.text()));
         return outputs == null ? behavior.storeDeliveryState() : outputs;
     }
 }

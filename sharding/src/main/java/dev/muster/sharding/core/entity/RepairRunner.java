@@ -105,7 +105,7 @@ final class RepairRunner {
         return instance.observeHandler(
                 ReplyRunner.Answer.class,
                 message.trace(),
-                () -> behavior.receiveRejection(message.tag(), request, RepairCommand.DISCARD_REASON));
+                () -> behavior.receiveRejection(message.tag(), request, null, RepairCommand.DISCARD_REASON));
     }
 
     private void discardReminder(

@@ -57,8 +57,8 @@ final class ReplyRunner {
         InboxNotice notice = InboxNotice.of(failure);
         if (failure == null) {
             onReply(instance, relay, outbox, outcome, message);
-        } else if (failure instanceof RequestRejected) {
-            onRejection(instance, relay, outbox, outcome, message, String.valueOf(failure.getMessage()));
+        } else if (failure instanceof RequestRejected rejected) {
+            onRejection(instance, relay, outbox, outcome, message, rejected);
         } else if (notice instanceof InboxNotice.Challenge challenge) {
             outbox.onChallenge(message, challenge.token());
         } else if (notice instanceof InboxNotice.AlreadyHandled) {
@@ -88,13 +88,15 @@ final class ReplyRunner {
             Outbox outbox,
             SendOutcome outcome,
             OutgoingMessage message,
-            String reason) {
+            RequestRejected rejected) {
+        String code = rejected.code().orElse(null);
+        String reason = String.valueOf(rejected.getMessage());
         if (!runHandler(
                 instance,
                 relay,
                 outcome,
                 message,
-                request -> instance.behavior().receiveRejection(message.tag(), request, reason))) {
+                request -> instance.behavior().receiveRejection(message.tag(), request, code, reason))) {
             LOG.warn(
                     "{} has rejected the message [{}] from {}: [{}]; {}",
                     message.to(),

@@ -14,8 +14,8 @@ public interface ProcessType {
     /** Returns the names of the steps, in declaration order. */
     List<String> steps();
 
-    /** Returns the wire name of the request that starts a process. */
-    String startRequestName();
+    /** Returns whether the request with a wire name starts a process. */
+    boolean isStart(String requestName);
 
     /** Returns whether the request with a wire name only reads the process's status, or waits for it. */
     boolean isQuery(String requestName);

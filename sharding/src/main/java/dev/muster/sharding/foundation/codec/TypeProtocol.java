@@ -124,11 +124,10 @@ public final class TypeProtocol {
     /** Returns whether a request, which may still be encoded, starts a process of this type. */
     public boolean startsProcess(Object request) {
         return process != null
-                && process.startRequestName()
-                        .equals(
-                                request instanceof EncodedValue encoded
-                                        ? encoded.name()
-                                        : WireNames.nameOf(request.getClass()));
+                && process.isStart(
+                        request instanceof EncodedValue encoded
+                                ? encoded.name()
+                                : WireNames.nameOf(request.getClass()));
     }
 
     /** Returns the protocol lines, one for each type, in sorted order. */

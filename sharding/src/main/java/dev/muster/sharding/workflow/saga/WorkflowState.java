@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow.saga;
 
+import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.ProcessState;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param flow null as long as an earlier version of Muster could continue the workflow
  * @param history null if an earlier version of Muster stored the state
  * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
+ * @param rejection null unless a rejection with a code has failed the current step or aborted the workflow
+ * @param isKeptForRetries whether a caller has waited with a request that would start the erased workflow again
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(
@@ -27,10 +30,21 @@ public record WorkflowState<P>(
         SagaProgress progress,
         @Nullable FlowState flow,
         @Nullable SagaHistory history,
-        @Nullable Decisions decisions)
+        @Nullable Decisions decisions,
+        @Nullable Rejection rejection,
+        boolean isKeptForRetries)
         implements ProcessState {
+    /**
+     * The code of the history's failure. It is stored at the top level, because an earlier version of Muster can
+     * preserve only such components during a rollout.
+     *
+     * @param reason identifies the failure, which an earlier version may replace without updating the code
+     */
+    @Wire("Workflow.Rejection")
+    public record Rejection(String code, String reason) {}
+
     public static <P> WorkflowState<P> notStarted() {
-        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null);
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false);
     }
 
     /** Returns the plan including the results of steps, or null before the start. */
@@ -98,13 +112,43 @@ public record WorkflowState<P>(
     }
 
     public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
-        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null, null);
+        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null, null, null, false);
     }
 
     /** Returns a copy with the given plan. The initial plan is not stored twice. */
     public WorkflowState<P> withPlan(P currentPlan) {
         return new WorkflowState<>(
-                plan, currentPlan == plan ? null : currentPlan, startedMillis, progress, flow, history, decisions);
+                plan,
+                currentPlan == plan ? null : currentPlan,
+                startedMillis,
+                progress,
+                flow,
+                history,
+                decisions,
+                rejection,
+                isKeptForRetries);
+    }
+
+    public WorkflowState<P> keptForRetries() {
+        return new WorkflowState<>(plan, changed, startedMillis, progress, flow, history, decisions, rejection, true);
+    }
+
+    /** Returns the code of the rejection that has caused the current failure, or an empty string. */
+    public String rejectionCode() {
+        SagaHistory.Failure failure = historyOrEmpty().failure();
+        return rejection != null && failure != null && failure.reason().equals(rejection.reason())
+                ? rejection.code()
+                : "";
+    }
+
+    /** Returns a copy in which the current failure has this code, provided that it is a rejection. */
+    public WorkflowState<P> withRejectionCode(String code) {
+        SagaHistory.Failure failure = historyOrEmpty().failure();
+        Rejection next = code.isEmpty() || failure == null || failure.cause() != UndoContext.Cause.REFUSED
+                ? null
+                : new Rejection(code, failure.reason());
+        return new WorkflowState<>(
+                plan, changed, startedMillis, progress, flow, history, decisions, next, isKeptForRetries);
     }
 
     /**
@@ -120,7 +164,9 @@ public record WorkflowState<P>(
                 saga.progress(),
                 needsFlow ? saga.flow() : null,
                 saga.history(),
-                newDecisions);
+                newDecisions,
+                rejection,
+                isKeptForRetries);
     }
 
     /**

@@ -1,0 +1,32 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.spi.WorkflowRuntime;
+import dev.muster.sharding.workflow.saga.WorkflowState;
+
+/** The rejections with a code that a workflow's built-in requests can get. */
+final class WorkflowRejections {
+    private static final String PLAN_MISMATCH = "plan-mismatch";
+    private static final String UNDONE = "workflow-undone";
+
+    private WorkflowRejections() {}
+
+    static EncodedReply unknown(EntityName workflow) {
+        return FailureCodec.rejected(
+                WorkflowRuntime.UNKNOWN_CODE, workflow + " is unknown: it has not been started, or has been erased");
+    }
+
+    static <R> Effect<R> planMismatch(EntityName workflow) {
+        return new Effect.Reject<>(workflow + " was started with another plan", PLAN_MISMATCH);
+    }
+
+    static BehaviorOutput.Reject undone(WorkflowState<?> state) {
+        String code = state.rejectionCode();
+        return new BehaviorOutput.Reject(
+                code.isEmpty() ? UNDONE : code, state.progress().undoBecause());
+    }
+}
