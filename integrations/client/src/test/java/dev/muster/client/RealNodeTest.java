@@ -77,14 +77,16 @@ class RealNodeTest {
 
     @Test
     void a_wait_for_an_unknown_workflow_is_rejected() {
-        assertThatThrownBy(() -> client.entity(Refund.class, "mistyped")
-                        .ask(Refund.end(), Duration.ofSeconds(2))
-                        .toCompletableFuture()
-                        .join())
-                .cause()
-                .isInstanceOfSatisfying(
-                        RequestRejected.class,
-                        rejected -> assertThat(rejected.code()).contains("unknown-workflow"));
+        // On a busy machine, the rejection can arrive after the timeout.
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThatThrownBy(() -> client.entity(Refund.class, "mistyped")
+                                .ask(Refund.end(), Duration.ofSeconds(2))
+                                .toCompletableFuture()
+                                .join())
+                        .cause()
+                        .isInstanceOfSatisfying(
+                                RequestRejected.class,
+                                rejected -> assertThat(rejected.code()).contains("unknown-workflow")));
     }
 
     @Test

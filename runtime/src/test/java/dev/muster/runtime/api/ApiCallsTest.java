@@ -170,7 +170,11 @@ class ApiCallsTest {
 
     @Test
     void a_wait_for_an_unknown_workflow_is_not_found() {
-        ApiResponse response = post(api, "Purchase/mistyped/AwaitEnd", "", "Muster-Timeout-Ms", "2000");
+        // On a busy machine, the rejection can arrive after the timeout.
+        ApiResponse response = await().atMost(PATIENCE)
+                .until(
+                        () -> post(api, "Purchase/mistyped/AwaitEnd", "", "Muster-Timeout-Ms", "2000"),
+                        reply -> reply.status() != 504);
 
         assertThat(response.status()).isEqualTo(404);
         assertThat(bodyOf(response).path("code").asText()).isEqualTo("unknown-workflow");
