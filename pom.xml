@@ -573,7 +573,7 @@
               dev.muster.persistence.sqlite.rescue,
               dev.muster.persistence.store,
               dev.muster.runtime.admin,
-              dev.muster.runtime.api.server,
+              dev.muster.runtime.http,
               dev.muster.runtime.config,
               dev.muster.runtime.console,
               dev.muster.runtime.durable,

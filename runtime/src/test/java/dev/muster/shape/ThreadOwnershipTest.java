@@ -33,8 +33,7 @@ class ThreadOwnershipTest {
             "NodeFileLocks", "parks a file channel in the JDK's timer, so that it outlives the class loader",
             "CoalescingExecutorConfigurator", "configures a dispatcher, whose threads Pekko creates and closes",
             "EntityPool", "extends the fork-join classes, and registers its threads with the owner",
-            "RequestReaderPool", "has its own queue, and takes its threads from the owner",
-            "ApiServer", "creates Netty's event loops, and registers their threads with the owner");
+            "HttpServer", "creates Netty's event loops, and registers their threads with the owner");
 
     private static final Set<String> TIMER_METHODS = Set.of("delayedExecutor", "orTimeout", "completeOnTimeout");
 

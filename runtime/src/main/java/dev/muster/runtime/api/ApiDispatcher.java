@@ -21,7 +21,6 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call has two phases. {@link #prepare} runs every check and sends nothing, so any failure in it is reported as
  * not applied, and a result that comes after its timeout can be dropped. It returns the action that sends the request,
- * and only the failures of that action can have an unknown outcome.
+ * and only the failures of that action can have an unknown outcome. Both phases call the application's code, so they run
+ * on {@link CallThreads}.
  */
 public final class ApiDispatcher implements AutoCloseable {
     private static final Duration HOOK_TIMEOUT = Duration.ofSeconds(10);
@@ -45,15 +45,26 @@ public final class ApiDispatcher implements AutoCloseable {
     private final Admission admission;
     private final ApiResponse openApiDocument;
     private final ApiCounters counters = new ApiCounters();
-    private final HookRunner hooks;
+    private final CallThreads threads;
     private final HttpMemory memory;
     private final ApiHandler handler = new ApiHandler(this);
 
     /** A call that has passed all checks. */
     private interface PreparedCall {
-        /** Sends the call; {@code parent} is the parent of its span, or null if it is not traced. */
-        CompletionStage<ApiResponse> send(Tracer.@Nullable Parent parent);
+        CompletionStage<ApiResponse> send();
     }
+
+    /**
+     * A call that has been admitted.
+     *
+     * @param parent returns the parent of the call's span, or null if it is not traced
+     * @param gone completes if the caller no longer waits
+     */
+    private record Admitted(
+            ApiRequest http,
+            RequestBodies.Charge charge,
+            Supplier<Tracer.@Nullable Parent> parent,
+            CompletionStage<?> gone) {}
 
     /** Creates a dispatcher that refuses requests until it is {@linkplain #open opened}. */
     public ApiDispatcher(Node node, ApiDefinition definition) {
@@ -61,7 +72,8 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     ApiDispatcher(Node node, ApiDefinition definition, Duration hookTimeout) {
-        this.hooks = new HookRunner(NodeThreads.of(node.system()), hookTimeout);
+        this.threads = new CallThreads(
+                NodeThreads.of(node.system()), definition.access().hasHooks(), hookTimeout);
         this.node = node;
         this.memory = HttpMemory.of(node.system());
         this.definition = definition;
@@ -94,28 +106,25 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     /** Counts a problem, and returns its response. */
-    public ApiResponse refuse(ApiProblem problem) {
+    ApiResponse refuse(ApiProblem problem) {
         counters.countProblem(problem.type());
         return problem.toResponse();
     }
 
-    /** Counts a problem, and returns a response that the caller's page may read. */
-    public ApiResponse refuse(ApiProblem problem, Caller caller) {
-        return access.addCorsHeaders(refuse(problem), caller);
+    /** Counts a problem that a server has found, and returns the response for the caller. */
+    public ApiResponse refuse(ApiProblem problem, String method, Caller caller) {
+        return finish(refuse(problem), method, caller);
     }
 
-    /** Replaces a temporary refusal of a watch with a stream that makes a browser reconnect. */
-    private static ApiResponse keepWatchAlive(ApiResponse response, ApiRequest request) {
-        return RetryStream.replaces(
-                        response.status(),
-                        request.method(),
-                        request.caller().header("Accept").orElse(null))
-                ? response.toRetryStream()
-                : response;
+    /** Every response to a known caller leaves through here, so that a page can read it and a browser reconnects. */
+    private ApiResponse finish(ApiResponse response, String method, Caller caller) {
+        boolean isRetried = RetryStream.replaces(
+                response.status(), method, caller.header("Accept").orElse(null));
+        return access.addCorsHeaders(isRetried ? response.toRetryStream() : response, caller);
     }
 
     /** Counts a response if it opens a watch, and returns it. */
-    public ApiResponse countIfWatch(ApiResponse response) {
+    ApiResponse countIfWatch(ApiResponse response) {
         if (response.events() != null) {
             counters.countSuccess();
         }
@@ -133,61 +142,76 @@ public final class ApiDispatcher implements AutoCloseable {
 
     @Override
     public void close() {
-        hooks.close();
+        threads.close();
     }
 
     /**
-     * Like {@link ApiHandler#handle}, but does not count a watch, because the server may still {@linkplain #refuse
-     * refuse} it.
+     * Like {@link ApiHandler#handle}.
      *
-     * @param encoder converts the reply to JSON. If that is the thread that writes the response, converted replies
-     *     cannot pile up in front of it
+     * @param gone completes if the caller no longer waits. Once the request has been sent, the call then gives up its
+     *     place and its memory, and ends with a response that nobody needs
      */
-    public CompletionStage<ApiResponse> dispatch(ApiRequest request, Executor encoder) {
-        return dispatchCall(request, encoder).thenApply(response -> keepWatchAlive(response, request));
+    public CompletionStage<ApiResponse> dispatch(ApiRequest request, CompletionStage<?> gone) {
+        Tracer.Parent parent;
+        try {
+            parent = CallerTrace.capture(node, request.caller());
+        } catch (RuntimeException | Error e) { // The tracer is the application's code.
+            return CompletableFuture.completedStage(refuse(ApiProblem.ofUnsent(e), request.method(), request.caller()));
+        }
+        return admit(request, () -> parent, gone).thenApply(this::countIfWatch);
     }
 
-    private CompletionStage<ApiResponse> dispatchCall(ApiRequest request, Executor encoder) {
+    /** Like {@link #dispatch}, but calls no tracer on this thread, and counts no watch, which may still be refused. */
+    CompletionStage<ApiResponse> dispatchFromEventLoop(ApiRequest request, CompletionStage<?> gone) {
+        return admit(request, () -> CallerTrace.capture(node, request.caller()), gone);
+    }
+
+    private CompletionStage<ApiResponse> admit(
+            ApiRequest request, Supplier<Tracer.@Nullable Parent> parent, CompletionStage<?> gone) {
         Caller caller = request.caller();
         int bodyBytes = request.body().length;
         InetAddress address = caller.address().orElse(null);
         RequestBodies.Charge charge = memory.bodies().open(address);
-        Tracer.Parent parent;
         try {
             access.requireAdmitted(caller);
             if (request.method().equals("OPTIONS") && caller.header("Origin").isPresent()) {
-                return CompletableFuture.completedFuture(
-                        access.addCorsHeaders(access.respondToPreflight(caller), caller));
+                return CompletableFuture.completedStage(
+                        finish(access.respondToPreflight(caller), request.method(), caller));
             } else if (bodyBytes > settings().maxBodyBytes()) {
                 throw new ApiProblem(
                         ProblemType.BODY_TOO_LARGE,
                         "A body may have at most " + settings().maxBodyBytes() + " bytes.");
-            }
-            parent = CallerTrace.capture(node, caller);
-            if (!memory.unsent().admits(address)) {
+            } else if (!memory.unsent().admits(address)) {
                 throw new ApiProblem(ProblemType.OVERLOADED, "Earlier responses to this address have not been read.");
             }
             resize(charge, bodyBytes);
             admission.acquire();
-        } catch (RuntimeException | Error e) { // The tracer is the application's code.
+        } catch (RuntimeException e) {
             charge.close();
-            return CompletableFuture.completedFuture(refuse(ApiProblem.ofUnsent(e), caller));
+            return CompletableFuture.completedStage(refuse(ApiProblem.ofUnsent(e), request.method(), caller));
         }
-        CompletableFuture<PreparedCall> prepared = access.hasHooks()
-                ? hooks.run(() -> prepare(request, charge, encoder))
-                : CompletableFuture.supplyAsync(() -> prepare(request, charge, encoder), Runnable::run);
-        return prepared.exceptionally(failure -> respondWith(refuse(ApiProblem.ofUnsent(failure))))
-                .thenCompose(call -> call.send(parent))
+        return start(new Admitted(request, charge, parent, gone));
+    }
+
+    /** Attaches the later steps first, so that none of them can run on the calling thread. */
+    private CompletionStage<ApiResponse> start(Admitted call) {
+        String method = call.http().method();
+        Caller caller = call.http().caller();
+        RequestBodies.Charge charge = call.charge();
+        CompletableFuture<PreparedCall> prepared = new CompletableFuture<>();
+        CompletableFuture<ApiResponse> result = prepared.exceptionally(
+                        failure -> respondWith(refuse(ApiProblem.ofUnsent(failure))))
+                .thenCompose(PreparedCall::send)
                 .handle((response, failure) -> {
                     charge.close();
                     admission.release();
                     if (failure == null && response.status() < 400 && response.events() == null) {
                         counters.countSuccess();
                     }
-                    return access.addCorsHeaders(
-                            failure == null ? response : refuse(ApiProblem.ofSent(failure)), caller);
-                })
-                .minimalCompletionStage();
+                    return finish(failure == null ? response : refuse(ApiProblem.ofSent(failure)), method, caller);
+                });
+        threads.check(() -> prepare(call), prepared);
+        return result.minimalCompletionStage();
     }
 
     private static void resize(RequestBodies.Charge charge, long bytes) {
@@ -196,7 +220,8 @@ public final class ApiDispatcher implements AutoCloseable {
         }
     }
 
-    private PreparedCall prepare(ApiRequest request, RequestBodies.Charge charge, Executor encoder) {
+    private PreparedCall prepare(Admitted call) {
+        ApiRequest request = call.http();
         Caller caller = access.authenticate(request.caller());
         if (request.rawPath().equals(OpenApiDocument.PATH)) {
             return request.method().equals("GET") ? respondWith(openApiDocument) : refuseMethod("GET");
@@ -212,18 +237,15 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         String method = target.isWatch() ? "GET" : "POST";
         return request.method().equals(method)
-                ? prepareEntityCall(request, caller, target, operation, charge, encoder)
+                ? prepareEntityCall(call, caller, target, operation)
                 : refuseMethod(method);
     }
 
     @SuppressWarnings("unchecked") // The definition has checked that the entity type handles the request.
     private <E extends Entity<E>> PreparedCall prepareEntityCall(
-            ApiRequest http,
-            Caller caller,
-            RequestParser.Target target,
-            Operation operation,
-            RequestBodies.Charge charge,
-            Executor encoder) {
+            Admitted call, Caller caller, RequestParser.Target target, Operation operation) {
+        ApiRequest http = call.http();
+        RequestBodies.Charge charge = call.charge();
         EntityRef<E> entity;
         try {
             entity = node.entity((Class<E>) operation.type(), target.id());
@@ -251,23 +273,23 @@ public final class ApiDispatcher implements AutoCloseable {
         if (target.isWatch()) {
             return respondWith(ApiResponse.stream(
                     Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
-        } else if (idempotency != null) {
-            OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
-            return parent -> call(
-                    operation, target.id(), encoder, () -> idempotency.send(receiver, request, sent, timeout, parent));
         }
-        return parent -> call(
-                operation,
-                target.id(),
-                encoder,
-                () -> operation.isWatchable()
-                        ? OutsideCalls.query(receiver, request, timeout, parent)
-                        : OutsideCalls.ask(receiver, request, timeout, parent));
+        Tracer.Parent parent = call.parent().get();
+        Supplier<CompletionStage<Object>> ask;
+        if (idempotency != null) {
+            OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
+            ask = () -> idempotency.send(receiver, request, sent, timeout, parent);
+        } else if (operation.isWatchable()) {
+            ask = () -> OutsideCalls.query(receiver, request, timeout, parent);
+        } else {
+            ask = () -> OutsideCalls.ask(receiver, request, timeout, parent);
+        }
+        return () -> send(operation, target.id(), ask, call.gone());
     }
 
-    /** Sends an ask if there is room for its response, and converts the reply. */
-    private CompletionStage<ApiResponse> call(
-            Operation operation, String entityId, Executor encoder, Supplier<CompletionStage<Object>> ask) {
+    /** Sends an ask if there is room for its response, and converts the reply unless the caller has gone. */
+    private CompletionStage<ApiResponse> send(
+            Operation operation, String entityId, Supplier<CompletionStage<Object>> ask, CompletionStage<?> gone) {
         ExpectedResponses.Reservation reservation = memory.expected().tryReserve(operation.json(), entityId);
         if (reservation == null) {
             return CompletableFuture.completedFuture(refuse(new ApiProblem(
@@ -276,17 +298,35 @@ public final class ApiDispatcher implements AutoCloseable {
         return CompletableFuture.completedFuture(ask)
                 .thenCompose(send -> {
                     CompletionStage<Object> sent = send.get();
-                    return sent.thenCompose(reply -> {
+                    return unlessGone(sent, gone).thenCompose(reply -> {
                         if (!reservation.tryKeepReply(OutsideCalls.replyBytesOf(sent))) {
                             throw new ApiProblem(
                                     ProblemType.TIMEOUT,
                                     "This node has no memory for the reply. The request may have taken effect.");
                         }
-                        return CompletableFuture.supplyAsync(() -> operation.toResponse(reply), encoder);
+                        return CompletableFuture.supplyAsync(() -> operation.toResponse(reply), threads.codecs());
                     });
                 })
                 .exceptionally(failure -> refuse(operation.toProblem(failure)))
                 .whenComplete((response, failure) -> reservation.release());
+    }
+
+    /** The result drops its callbacks when it completes, so an ask that is still waiting retains nothing of the call. */
+    private static <T> CompletionStage<T> unlessGone(CompletionStage<T> reply, CompletionStage<?> gone) {
+        CompletableFuture<T> first = new CompletableFuture<>();
+        Object unusedReply = reply.whenComplete((value, failure) -> {
+            if (failure == null) {
+                first.complete(value);
+            } else {
+                first.completeExceptionally(failure);
+            }
+        });
+        Object unusedGone = gone.thenRun(() -> {
+            if (!first.isDone()) {
+                first.completeExceptionally(new ApiProblem(ProblemType.TIMEOUT, "The caller has stopped waiting."));
+            }
+        });
+        return first;
     }
 
     /** The ask would fail too, but with the same exception as for a broken reply, whose outcome is unknown. */
@@ -299,12 +339,12 @@ public final class ApiDispatcher implements AutoCloseable {
     }
 
     private PreparedCall refuseMethod(String allowed) {
-        return parent -> CompletableFuture.completedFuture(
+        return () -> CompletableFuture.completedFuture(
                 refuse(new ApiProblem(ProblemType.METHOD_NOT_ALLOWED, "This path supports only " + allowed + "."))
                         .with("Allow", allowed));
     }
 
     private static PreparedCall respondWith(ApiResponse response) {
-        return parent -> CompletableFuture.completedFuture(response);
+        return () -> CompletableFuture.completedFuture(response);
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -38,6 +39,6 @@ public final class ApiHandler {
      *     callbacks should not block
      */
     public CompletionStage<ApiResponse> handle(ApiRequest request) {
-        return dispatcher.dispatch(request, Runnable::run).thenApply(dispatcher::countIfWatch);
+        return dispatcher.dispatch(request, new CompletableFuture<>());
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.runtime.api;
 
-import dev.muster.runtime.web.Utf8;
+import dev.muster.runtime.http.Utf8;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

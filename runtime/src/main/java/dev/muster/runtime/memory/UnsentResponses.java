@@ -15,22 +15,25 @@ import org.jspecify.annotations.Nullable;
  * Charges responses and events that wait for their client to {@link MemoryUse#UNSENT_REPLIES}. Thread safe.
  *
  * <p>A response cannot be refused, because its request has already run. Room is made instead by disconnecting the
- * client that has waited longest, so that clients which do not read cannot displace those that do. All HTTP clients
+ * client that has not read for longest, so that clients which do not read cannot displace those that do. All HTTP clients
  * together are one holder of the budget, which leaves room for replies to other nodes. Beyond that share, a client has
- * one second to read. Beyond the ceiling, it has no time at all, unless its write reports progress.
+ * one second to read. Beyond the ceiling, it has no time at all, unless it is one of a few {@linkplain
+ * #chargeSparingReader spared readers}.
  */
 public final class UnsentResponses {
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
     static final long MIN_CEILING_BYTES = 32 << 20;
+    static final int MAX_SPARED = 16;
 
     private final MemoryBudget budget;
     private final LongSupplier nanoClock;
     private final long ceilingBytes;
 
-    /** The responses whose client has not been disconnected, oldest first. Guarded by this, as are all writes below. */
+    /** The responses whose client is connected, by its last progress. Guarded by this, as are all writes below. */
     private final Set<Entry> waiting = new LinkedHashSet<>();
 
     private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
+    private int sparedCount;
     private volatile long waitingBytes;
 
     /** Includes responses whose server has not yet let go of a disconnected client. */
@@ -43,10 +46,7 @@ public final class UnsentResponses {
         /** Releases the memory. Further calls have no effect. */
         void release();
 
-        /**
-         * Reports that a blocking write has begun or advanced. The response then always has the grace period, counted
-         * from the last report, because the number of threads bounds such responses.
-         */
+        /** Reports that the client has read a part. The grace period then starts again. */
         default void onProgress() {}
     }
 
@@ -67,20 +67,15 @@ public final class UnsentResponses {
         if (bytes <= HttpMemory.FREE_BYTES) {
             return Charge.NONE;
         }
-        Entry entry = new Entry(address, bytes, disconnect, nanoClock.getAsLong());
-        add(entry);
-        return entry;
+        return add(new Entry(address, bytes, disconnect, nanoClock.getAsLong()), false);
     }
 
-    /** Like {@link #charge}, for a response that one of a few threads writes. It reports its progress. */
-    public Charge chargeBlockingWrite(long bytes, Runnable disconnect) {
+    /** Like {@link #charge}, but {@value #MAX_SPARED} such responses keep their grace period beyond the ceiling. */
+    public Charge chargeSparingReader(long bytes, Runnable disconnect) {
         if (bytes <= HttpMemory.FREE_BYTES) {
             return Charge.NONE;
         }
-        Entry entry = new Entry(null, bytes, disconnect, nanoClock.getAsLong());
-        entry.onProgress();
-        add(entry);
-        return entry;
+        return add(new Entry(null, bytes, disconnect, nanoClock.getAsLong()), true);
     }
 
     /**
@@ -89,15 +84,6 @@ public final class UnsentResponses {
      */
     public boolean admits(@Nullable InetAddress address) {
         if (chargedBytes <= ceilingBytes || address == null || !isWaitingFor(address)) {
-            return true;
-        }
-        budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
-        return false;
-    }
-
-    /** Like {@link #admits}, for the next event of a stream on such a server. */
-    public boolean admitsEvent(long bytes) {
-        if (bytes <= HttpMemory.FREE_BYTES || chargedBytes <= ceilingBytes) {
             return true;
         }
         budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
@@ -115,7 +101,9 @@ public final class UnsentResponses {
         return countByAddress.containsKey(address);
     }
 
-    private synchronized void add(Entry entry) {
+    private synchronized Entry add(Entry entry, boolean sparesReader) {
+        entry.isSpared = sparesReader && sparedCount < MAX_SPARED;
+        sparedCount += entry.isSpared ? 1 : 0;
         budget.charge(MemoryUse.UNSENT_REPLIES, entry.bytes);
         chargedBytes += entry.bytes;
         waitingBytes += entry.bytes;
@@ -124,6 +112,14 @@ public final class UnsentResponses {
             countByAddress.merge(entry.address, 1, Integer::sum);
         }
         disconnectOldest();
+        return entry;
+    }
+
+    private synchronized void recordProgress(Entry entry) {
+        entry.sinceNanos = nanoClock.getAsLong();
+        if (waiting.remove(entry)) {
+            waiting.add(entry);
+        }
     }
 
     /** Spares the last response, so that one of any size can be sent. */
@@ -153,6 +149,7 @@ public final class UnsentResponses {
             return;
         }
         entry.isReleased = true;
+        sparedCount -= entry.isSpared ? 1 : 0;
         budget.release(MemoryUse.UNSENT_REPLIES, entry.bytes);
         chargedBytes -= entry.bytes;
         if (waiting.remove(entry)) {
@@ -167,8 +164,8 @@ public final class UnsentResponses {
         final @Nullable InetAddress address;
         final long bytes;
         final Runnable disconnect;
-        volatile long sinceNanos;
-        volatile boolean reportsProgress;
+        long sinceNanos;
+        boolean isSpared;
         boolean isReleased;
 
         Entry(@Nullable InetAddress address, long bytes, Runnable disconnect, long sinceNanos) {
@@ -179,13 +176,12 @@ public final class UnsentResponses {
         }
 
         boolean isAdvancing() {
-            return reportsProgress && nanoClock.getAsLong() - sinceNanos < GRACE_NANOS;
+            return isSpared && nanoClock.getAsLong() - sinceNanos < GRACE_NANOS;
         }
 
         @Override
         public void onProgress() {
-            sinceNanos = nanoClock.getAsLong();
-            reportsProgress = true;
+            recordProgress(this);
         }
 
         @Override

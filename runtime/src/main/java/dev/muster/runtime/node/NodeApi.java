@@ -8,8 +8,8 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
+import dev.muster.runtime.api.ApiServer;
 import dev.muster.runtime.api.ApiSettings;
-import dev.muster.runtime.api.server.ApiServer;
 import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.shutdown.ResourceStack;
 import java.io.IOException;
@@ -47,24 +47,21 @@ public final class NodeApi {
         ApiSettings settings = started.settings();
         requireOwnPort(settings.port(), node.settings());
         ServerCertificates tls = ServerCertificates.startForApi(node.system().classicSystem());
-        ApiServer server;
+        ApiServer server = resources.add(
+                new ApiServer(started, tls == null ? null : tls::createEngine, NodeThreads.of(node.system())));
+        int port;
         try {
-            server = resources.add(new ApiServer(
-                    settings, started, tls == null ? null : tls::createEngine, NodeThreads.of(node.system())));
+            port = server.listen();
         } catch (IOException e) {
             throw new StartFailure(
                     "the HTTP API cannot listen on port " + settings.port() + " on " + settings.host() + " ("
                             + e.getMessage() + "); check muster.api.port and muster.api.host",
                     e);
         }
-        node.closeFirst(() -> {
-            server.beginDrain();
-            started.drain();
-            server.awaitDrained();
-        });
+        node.closeFirst(server::drain);
         HostName host = HostName.of(settings.host());
         address = URI.create((tls == null ? "http://" : "https://")
-                + (host.isWildcard() ? "localhost" : host.toUriHost()) + ":" + server.port());
+                + (host.isWildcard() ? "localhost" : host.toUriHost()) + ":" + port);
     }
 
     private static void requireOwnPort(int port, NodeSettings settings) {

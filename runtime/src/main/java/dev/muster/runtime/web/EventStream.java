@@ -22,8 +22,8 @@ import org.slf4j.Logger;
  * latest snapshot of each name.
  *
  * <p>A slow client cannot delay the others. Each client has a queue of {@value #QUEUED_FRAMES} messages. If that
- * overflows, the client gets an event named {@code gap} in place of the oldest events. A client is disconnected if a
- * write blocks for five seconds. Beyond the {@linkplain Routes#limitStreams limit of open streams}, new clients are
+ * overflows, the client gets an event named {@code gap} in place of the oldest events. A client is disconnected if it
+ * accepts no data for five seconds. Beyond the {@linkplain Routes#limitStreams limit of open streams}, new clients are
  * instructed to retry. This class is thread safe.
  */
 public final class EventStream {
@@ -31,8 +31,6 @@ public final class EventStream {
     public static final int MAX_CLIENTS = 64;
     /** The capacity of each client's queue. When the queue is full, a {@code gap} event replaces its oldest event. */
     public static final int QUEUED_FRAMES = 64;
-
-    static final String MEDIA_TYPE = "text/event-stream";
 
     private static final ServerSentEvent GAP =
             new ServerSentEvent(null, "gap", EventEncoding.reasonJson("FELL_BEHIND"), null);
@@ -150,7 +148,7 @@ public final class EventStream {
         }
     }
 
-    /** The subscription of one {@link EventStreamClient}, whose {@code onNext} is safe to call under a lock. */
+    /** The subscription of one {@link EventWriter}, whose {@code onNext} is safe to call under a lock. */
     private final class ClientQueue implements Flow.Subscription {
         private final Flow.Subscriber<? super ServerSentEvent> subscriber;
         private final EventFrameQueue queue = new EventFrameQueue(QUEUED_FRAMES);

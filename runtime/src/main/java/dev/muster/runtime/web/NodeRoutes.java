@@ -24,15 +24,12 @@ public final class NodeRoutes {
     public static WebServer startServer(
             String host, int port, List<String> names, Routes routes, @Nullable Supplier<SSLEngine> tls)
             throws IOException {
-        if (tls != null) {
-            throw new IOException("the web server does not support TLS");
-        }
-        return WebServer.start(host, port, names, routes);
+        return new WebServer(host, port, names, routes, WebServer.settingsFor(routes), tls);
     }
 
     /**
      * Returns a view whose added routes keep working while the application's are flooded. They have their own handler
-     * threads and spare event streams, and the memory budget never refuses them.
+     * threads, spare event streams and memory for bodies.
      */
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();

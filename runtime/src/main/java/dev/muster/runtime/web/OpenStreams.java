@@ -1,57 +1,81 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.threads.NodeThreads;
-import java.io.IOException;
-import java.util.Set;
+import dev.muster.runtime.http.Responder;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
-/** The event streams that one server has open: admits clients, runs their timers and ends them. Thread safe. */
+/** The event streams of the routes that one server serves: admits clients, runs their routes and ends them. */
 final class OpenStreams {
     private static final long MIN_KEEP_ALIVE_MILLIS = 2000;
     private static final long MAX_KEEP_ALIVE_MILLIS = 15_000;
     private static final long CLOSE_TIMEOUT_MILLIS = 500;
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TOKEN_CHECK_INTERVAL = Duration.ofSeconds(5);
 
-    private final Set<EventStreamClient> clients = ConcurrentHashMap.newKeySet();
     private final StreamLimit limit;
-    private final StreamWriterPool writers;
-    private volatile boolean isClosed;
+    private final EventWriters writers;
+    private final Executor afterTokenCheckInterval;
+    private final Runnable onOpened;
 
-    OpenStreams(StreamLimit limit, NodeThreads threads) {
-        this.limit = limit;
-        this.writers = new StreamWriterPool(threads);
+    /** The calls whose route has not yet returned its events. */
+    private final Map<HttpCall, Interruptible> opening = new ConcurrentHashMap<>();
+
+    OpenStreams(Routes routes, NodeThreads threads, Runnable onOpened) {
+        this.limit = routes.streamLimit();
+        this.writers = new EventWriters(OpenStreams::keepAliveInterval, STALL_TIMEOUT, routes::memory, threads);
+        this.afterTokenCheckInterval = threads.delayed(TOKEN_CHECK_INTERVAL, writers.pool());
+        this.onOpened = onOpened;
     }
 
     /**
-     * Starts a stream, or turns the client away. Does not wait for the route or the client.
+     * Behind an {@link Exchange}, only a write reveals that a client has gone, so comments are frequent while they are
+     * cheap: the interval is one millisecond per client, within bounds.
+     */
+    private static Duration keepAliveInterval(int clients) {
+        return Duration.ofMillis(Math.max(MIN_KEEP_ALIVE_MILLIS, Math.min(MAX_KEEP_ALIVE_MILLIS, clients)));
+    }
+
+    /** Returns the pool for the work of streams, which may block. */
+    Executor pool() {
+        return writers.pool();
+    }
+
+    /**
+     * Starts a stream, or turns the client away. Does not wait for the route.
      *
      * @param isCallerBlocked whether the calling thread will wait for the result
-     * @return a future that completes when the response has ended
+     * @return a future that completes when the response has ended and its place is free
      */
-    CompletableFuture<Void> accept(HttpCall call, WebRequest request, StreamRoute route, boolean isCallerBlocked)
-            throws IOException {
-        if (isClosed || !tryAdmit(route, call.isForOperators(), isCallerBlocked)) {
+    CompletableFuture<Void> accept(HttpCall call, StreamRoute route, boolean isCallerBlocked) {
+        Responder responder = call.responder();
+        if (writers.isStopped() || !tryAdmit(route, call.isForOperators(), isCallerBlocked)) {
             call.send(refusal(route));
-            return CompletableFuture.completedFuture(null);
+            return responder.ended();
         }
-        EventStreamClient client = new EventStreamClient(call, request, route, writers);
-        clients.add(client);
-        CompletableFuture<Void> ended = client.ended().whenComplete((done, failure) -> {
-            clients.remove(client);
+        Interruptible opener = new Interruptible();
+        opening.put(call, opener);
+        writers.pool().execute(() -> {
+            try {
+                opener.run(() -> open(call, route));
+            } finally {
+                opening.remove(call);
+            }
+        });
+        return responder.ended().thenRun(() -> {
             limit.release();
             if (isCallerBlocked) {
                 route.blockingCallers().release();
             }
         });
-        if (isClosed) {
-            client.stop();
-        } else {
-            client.start();
-        }
-        return ended;
     }
 
     private boolean tryAdmit(StreamRoute route, boolean isForOperators, boolean isCallerBlocked) {
@@ -65,38 +89,56 @@ final class OpenStreams {
         return true;
     }
 
-    /** A browser reconnects after a stream that ends at once, but not after an error status. */
     private WebResponse refusal(StreamRoute route) {
+        boolean isClosed = writers.isStopped();
         String reason = isClosed ? "this node is closing" : "this node has reached its limit of open event streams";
         return isClosed || route.refusesWithRetry()
-                ? WebResponse.of(200, EventStream.MEDIA_TYPE, ": " + reason + "\n" + EventStreamClient.retryMessage())
+                ? new WebResponse(200, RetryStream.MEDIA_TYPE, RetryStream.body(reason), Map.of())
                 : WebResponse.problem(503, reason).with("Retry-After", "5");
     }
 
-    /**
-     * Disconnects stalled clients, and sends keep-alive comments to idle ones. Only a write reveals that a client has
-     * left, so comments are frequent while they are cheap: the interval is one millisecond per client, within bounds.
-     */
-    void tick(long nowNanos) {
-        long keepAliveNanos = TimeUnit.MILLISECONDS.toNanos(
-                Math.max(MIN_KEEP_ALIVE_MILLIS, Math.min(MAX_KEEP_ALIVE_MILLIS, clients.size())));
-        clients.forEach(client -> client.tick(nowNanos, keepAliveNanos));
+    private void open(HttpCall call, StreamRoute route) {
+        Responder responder = call.responder();
+        Flow.Publisher<ServerSentEvent> events = call.openEvents(route);
+        if (events == null) {
+            return;
+        }
+        EventWriter writer = writers.stream(responder, call.streamHeaders(), events, route.cutOff()::incrementAndGet);
+        BooleanSupplier isAuthorized = call.tokenCheck();
+        if (isAuthorized != null) {
+            stopWhenUnauthorized(writer, isAuthorized);
+        }
+        onOpened.run();
+    }
+
+    /** Replacing the token also ends open streams. */
+    private void stopWhenUnauthorized(EventWriter writer, BooleanSupplier isAuthorized) {
+        afterTokenCheckInterval.execute(() -> {
+            if (writer.canceled().isDone()) {
+                return;
+            }
+            if (isAuthorized.getAsBoolean()) {
+                stopWhenUnauthorized(writer, isAuthorized);
+            } else {
+                writer.stop();
+            }
+        });
     }
 
     /** Ends all streams and refuses new ones. Streams that have not ended after half a second are aborted. */
     void close() {
-        isClosed = true;
-        clients.forEach(EventStreamClient::stop);
+        CompletableFuture<Void> canceled = writers.stop();
+        opening.forEach((call, opener) -> {
+            call.send(new WebResponse(200, RetryStream.MEDIA_TYPE, RetryStream.body("this node is closing"), Map.of()));
+            opener.interrupt();
+        });
         try {
-            CompletableFuture.allOf(
-                            clients.stream().map(EventStreamClient::ended).toArray(CompletableFuture<?>[]::new))
-                    .get(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            canceled.get(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
             // The remaining clients are aborted below.
         }
-        clients.forEach(EventStreamClient::abort);
         writers.close();
     }
 }

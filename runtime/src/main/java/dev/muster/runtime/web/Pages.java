@@ -1,17 +1,23 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.runtime.http.RequestHead;
+import dev.muster.runtime.memory.RequestBodies;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
-import org.slf4j.Logger;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * Serves {@link Routes} through any web server. To serve a node's routes from your own server, adapt each request to an
@@ -25,18 +31,22 @@ import org.slf4j.Logger;
  * {@link WebServer}. Your server decides who may connect, and under which host names. This class is thread safe.
  */
 public final class Pages implements AutoCloseable {
-    private static final Logger LOG = OneLineLogger.of(Pages.class);
-    private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
+    private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
+    private static final int MAX_DISCARDED_BYTES = 1024 * 1024;
     private static final int MAX_SAMPLER_THREADS = 1024;
 
+    /** The headers that Muster itself reads, whether or not the exchange lists them. */
+    private static final List<String> OWN_HEADERS =
+            List.of("Accept", "Authorization", "Host", "Origin", "Sec-Fetch-Site");
+
     private final Routes routes;
-    private final List<HostName> names;
+    private final SiteHeaders site;
     private final OpenStreams streams;
 
     /** Not those of a node, because a server may run without one, and reports its state after it has stopped. */
     private final NodeThreads threads = NodeThreads.standalone("muster-web");
 
-    private final List<Future<?>> tickers = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean isSampling = new AtomicBoolean();
 
     /** Uses at most one thread per stream that has clients, so that a slow snapshot does not delay other streams. */
     private final ExecutorService samplers =
@@ -58,13 +68,9 @@ public final class Pages implements AutoCloseable {
      */
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
-        this.names = names.stream().map(HostName::of).toList();
-        this.streams = new OpenStreams(routes.streamLimit(), threads);
-        scheduleOnTick(() -> {
-            streams.tick(System.nanoTime());
-            routes.memory().unsent().reclaim();
-            routes.streams().forEach(stream -> stream.refreshSnapshotAsync(samplers));
-        });
+        this.site = new SiteHeaders(
+                HostPolicy.SAME_ORIGIN_POLICY, names.stream().map(HostName::of).toList());
+        this.streams = new OpenStreams(routes, threads, this::scheduleSampling);
     }
 
     /**
@@ -91,40 +97,87 @@ public final class Pages implements AutoCloseable {
     }
 
     private CompletableFuture<Void> handle(Exchange exchange, boolean isCallerBlocked) throws IOException {
-        HttpCall call = new HttpCall(exchange, routes, HostPolicy.SAME_ORIGIN_POLICY, names);
-        return call.readRequest()
-                ? call.respond(streams, isCallerBlocked, () -> {})
-                : CompletableFuture.completedFuture(null);
+        ExchangeResponder responder =
+                new ExchangeResponder(exchange, routes.memory().unsent(), streams.pool());
+        HttpCall call = new HttpCall(headOf(exchange), routes, site, responder);
+        CompletableFuture<Void> ended = responder.ended();
+        if (readRequest(exchange, call)) {
+            StreamRoute stream = call.stream();
+            if (stream != null) {
+                return streams.accept(call, stream, isCallerBlocked);
+            }
+            call.respond();
+        }
+        responder.requireSent();
+        return ended;
+    }
+
+    private static RequestHead headOf(Exchange exchange) {
+        Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        Stream.concat(OWN_HEADERS.stream(), exchange.headerNames().stream())
+                .forEach(name -> exchange.header(name).ifPresent(value -> headers.put(name, List.of(value))));
+        String rawPath = exchange.rawPath().isEmpty() ? "/" : exchange.rawPath();
+        return new RequestHead(exchange.method(), rawPath, exchange.rawQuery(), headers, null, List.of());
+    }
+
+    /** Returns false if the request has been refused. */
+    private boolean readRequest(Exchange exchange, HttpCall call) throws IOException {
+        Routes.Route route = call.findRoute();
+        if (route == null || !call.checkToken()) {
+            return false;
+        }
+        InputStream input = exchange.body();
+        byte[] body;
+        try (RequestBodies.Charge charge = routes.bodiesOf(route).open(null)) {
+            body = charge.read(input, WebServer.MAX_BODY_BYTES + 1);
+        }
+        if (body == null || body.length > WebServer.MAX_BODY_BYTES) {
+            discard(input);
+            call.send(body == null ? HttpCall.NO_ROOM_FOR_BODY : HttpCall.BODY_TOO_LARGE);
+            return false;
+        }
+        Set<String> visible = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        visible.addAll(exchange.headerNames());
+        return call.accept(body, visible::contains);
+    }
+
+    /** Closing a connection with unread bytes would reset it, and the client might never receive the refusal. */
+    private static void discard(InputStream input) throws IOException {
+        byte[] buffer = new byte[8 * 1024];
+        int remainingBytes = MAX_DISCARDED_BYTES;
+        for (int read = input.read(buffer); read > 0 && remainingBytes > 0; read = input.read(buffer)) {
+            remainingBytes -= read;
+        }
+    }
+
+    /** Polls the suppliers of snapshots, but only while a stream is open. */
+    private void scheduleSampling() {
+        if (routes.openStreamCount() > 0 && !samplers.isShutdown() && isSampling.compareAndSet(false, true)) {
+            threads.delayed(SAMPLE_INTERVAL).execute(() -> {
+                try {
+                    routes.streams().forEach(stream -> stream.refreshSnapshotAsync(samplers));
+                } catch (RejectedExecutionException closed) {
+                    return;
+                }
+                isSampling.set(false);
+                scheduleSampling();
+            });
+        }
     }
 
     OpenStreams streams() {
         return streams;
     }
 
+    NodeThreads threads() {
+        return threads;
+    }
+
     /** Ends all event streams and rejects new ones. Other requests are still served. */
     @Override
     public void close() {
         streams.close();
-        tickers.forEach(ticker -> ticker.cancel(false));
         samplers.shutdownNow();
         threads.close();
-    }
-
-    /** Runs a task every {@link #TICK_INTERVAL} until this instance is closed. */
-    void scheduleOnTick(Runnable task) {
-        Runnable guarded = () -> {
-            try {
-                task.run();
-            } catch (Throwable e) { // A tick that overlaps close() is expected to fail.
-                if (!samplers.isShutdown()) {
-                    LOG.warn("Periodic maintenance of web connections and event streams failed", e);
-                }
-            }
-        };
-        tickers.add(threads.repeat(TICK_INTERVAL, guarded));
-    }
-
-    NodeThreads threads() {
-        return threads;
     }
 }

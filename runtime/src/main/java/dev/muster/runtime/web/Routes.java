@@ -1,6 +1,8 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.runtime.memory.RequestBodies;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -82,6 +84,11 @@ public final class Routes {
         return memory;
     }
 
+    /** Returns the account for the bodies of a route's requests. */
+    RequestBodies bodiesOf(Route route) {
+        return route.isForOperators() ? memory.operatorBodies() : memory.bodies();
+    }
+
     /** Adds a route for GET and HEAD requests, and returns this table. The handler may block. */
     public Routes get(String path, Handler handler) {
         return addRoute("GET", path, handler, null, false);
@@ -92,7 +99,7 @@ public final class Routes {
      * this table. This is meant for health checks and monitoring, so the route also accepts HTTP/1.0 requests without a
      * Host header.
      *
-     * @param handler runs on the thread that read the request, and must not block
+     * @param handler must not block
      */
     public Routes quick(String path, Handler handler) {
         return addRoute("GET", path, handler, null, true);
@@ -125,13 +132,16 @@ public final class Routes {
      * }</pre>
      *
      * <p>An open stream occupies no thread. The subscription advances only as fast as the client reads, and is canceled
-     * when the client has left, or when a write has blocked for five seconds. A client beyond the
-     * {@linkplain #limitStreams limit} gets status 503.
+     * when the client has gone, or has accepted no data for five seconds. A client beyond the {@linkplain #limitStreams
+     * limit} gets status 503, except for a browser's {@code EventSource}, which is instructed to retry. A client that
+     * cannot set the {@code Last-Event-ID} header may send the query parameter {@code lastEventId} instead.
      */
     public Routes events(String path, EventsHandler handler) {
         StreamRoute.Source source =
                 request -> Objects.requireNonNull(handler.open(request), "the handler returned null")
-                        .open(request.header("Last-Event-ID").orElse(null));
+                        .open(request.header("Last-Event-ID")
+                                .or(() -> request.query("lastEventId"))
+                                .orElse(null));
         return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
     }
 
@@ -195,7 +205,7 @@ public final class Routes {
 
     /** The route's ordinary handler serves only HEAD requests. */
     private Routes addStreamRoute(String path, StreamRoute stream) {
-        return addRoute("GET", path, request -> WebResponse.of(200, EventStream.MEDIA_TYPE, ""), stream, true);
+        return addRoute("GET", path, request -> WebResponse.of(200, RetryStream.MEDIA_TYPE, ""), stream, true);
     }
 
     private Routes addRoute(

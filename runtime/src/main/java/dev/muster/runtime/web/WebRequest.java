@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.Utf8;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;

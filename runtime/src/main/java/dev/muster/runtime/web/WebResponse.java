@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Map;
@@ -111,7 +112,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
         return name;
     }
 
-    /** The JDK's server writes only the low byte of each character, so U+010D U+010A would become a line break. */
+    /** Some servers write only the low byte of each character, so U+010D U+010A would become a line break. */
     private static String encodeHeaderValue(String name, String value) {
         if (value.chars().anyMatch(next -> (next < ' ' && next != '\t') || next == 0x7F)) {
             throw new IllegalArgumentException("the header " + name + " must not contain control characters");
@@ -127,8 +128,10 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
             case 403 -> "Forbidden";
             case 404 -> "Not Found";
             case 405 -> "Method Not Allowed";
+            case 408 -> "Request Timeout";
             case 409 -> "Conflict";
             case 413 -> "Content Too Large";
+            case 431 -> "Request Header Fields Too Large";
             case 503 -> "Service Unavailable";
             default -> status < 500 ? "Request Failed" : "Internal Server Error";
         };

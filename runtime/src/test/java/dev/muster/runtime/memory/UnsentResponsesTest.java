@@ -42,8 +42,8 @@ class UnsentResponsesTest {
 
     @Test
     void a_blocking_write_is_disconnected_only_when_it_stops_advancing() {
-        UnsentResponses.Charge reading = unsent.chargeBlockingWrite(40 * MIB, () -> disconnected.add("reading"));
-        unsent.chargeBlockingWrite(40 * MIB, () -> disconnected.add("stalled"));
+        UnsentResponses.Charge reading = unsent.chargeSparingReader(40 * MIB, () -> disconnected.add("reading"));
+        unsent.chargeSparingReader(40 * MIB, () -> disconnected.add("stalled"));
 
         nowNanos += UnsentResponses.GRACE_NANOS;
         reading.onProgress();

@@ -98,6 +98,32 @@ class EventRoutesTest {
     }
 
     @Test
+    void a_browser_is_instructed_to_retry_after_a_temporary_refusal_but_not_after_a_permanent_one() throws IOException {
+        String browser = "Accept: text/event-stream";
+        String afterFailure = String.join("\n", connect("/broken", browser).remainingLines());
+        String forbidden = connect("/mine", browser).next("HTTP/1.1 ");
+        routes.limitStreams(1);
+        await().atMost(PATIENCE).until(() -> routes.openStreamCount() == 0);
+        connect("/open").next("retry: ");
+
+        String whenFull = String.join("\n", connect("/open", browser).remainingLines());
+
+        assertThat(afterFailure).startsWith("HTTP/1.1 200").contains("\"status\":500", "\nretry: ");
+        assertThat(whenFull).startsWith("HTTP/1.1 200").contains("text/event-stream", "\"status\":503", "\nretry: ");
+        assertThat(forbidden).startsWith("403");
+    }
+
+    @Test
+    void an_idle_stream_is_released_as_soon_as_its_client_closes() throws IOException {
+        StreamSocket client = connect("/open");
+        await().atMost(PATIENCE).until(source::hasSubscribers);
+
+        client.close();
+
+        await().atMost(PATIENCE).until(() -> !source.hasSubscribers() && routes.openStreamCount() == 0);
+    }
+
+    @Test
     void a_disconnect_cancels_the_subscription_and_frees_its_place() throws IOException {
         StreamSocket client = connect("/flood");
         client.next("data: ");
@@ -111,7 +137,7 @@ class EventRoutesTest {
     void an_idle_stream_gets_keep_alive_comments() throws IOException {
         StreamSocket client = connect("/open");
 
-        assertThat(client.next(": ")).isEqualTo("still here");
+        assertThat(client.next(": ")).isEqualTo("keep-alive");
     }
 
     @Test

@@ -251,7 +251,7 @@ class EventStreamTest {
         int heartbeats = 0;
         String line = reader.readLine();
         while (line != null && heartbeats < MAX_HEARTBEATS && !line.startsWith("data: " + beginning)) {
-            heartbeats += line.startsWith(": still here") ? 1 : 0;
+            heartbeats += line.startsWith(": keep-alive") ? 1 : 0;
             line = reader.readLine();
         }
         return line == null || heartbeats == MAX_HEARTBEATS ? "nothing more came" : line.substring("data: ".length());

@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.runtime.http.ServerSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -42,11 +43,12 @@ class WebServerTest {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final CountDownLatch slow = new CountDownLatch(1);
     private final Semaphore arrived = new Semaphore(0);
+    private Routes routes;
     private WebServer server;
 
     @BeforeEach
     void start() throws IOException {
-        Routes routes = new Routes()
+        routes = new Routes()
                 .get(
                         "/hello",
                         request -> WebResponse.text(
@@ -77,6 +79,17 @@ class WebServerTest {
                         "/redirect",
                         request -> WebResponse.of(303, "text/plain", "")
                                 .with("Location", request.query("to").orElseThrow()))
+                .get(
+                        "/headers",
+                        request -> WebResponse.text("body")
+                                .with("Content-Length", "999")
+                                .with("X-Padded", " value ")
+                                .with(
+                                        "X-Cookie-Length",
+                                        "" + request.header("Cookie").orElse("").length()))
+                .quick(
+                        "/thread",
+                        request -> WebResponse.text(Thread.currentThread().getName()))
                 .quick("/live", request -> WebResponse.text("live"))
                 .get("/broken", request -> {
                     throw new IllegalStateException("secret detail");
@@ -175,7 +188,7 @@ class WebServerTest {
             strings = {
                 "GET\r\n\r\n",
                 "\u0000\u0001\u0002\u0003\r\n\r\n",
-                "GET /%zz HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "GET /%zz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
                 "GET /hello HTTP/1.1\r\nConnection: close\r\n\r\n",
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: -5\r\n\r\n",
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: banana\r\n\r\n",
@@ -216,16 +229,100 @@ class WebServerTest {
     }
 
     @Test
-    void leaves_the_system_properties_of_the_jdk_server_alone() {
-        assertThat(System.getProperties().stringPropertyNames())
-                .noneMatch(name -> name.startsWith("sun.net.httpserver"));
+    void one_connection_serves_several_requests_in_order() throws Exception {
+        String request = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+
+        String answer = raw("GET /items/1" + request + "GET /nothing" + request + "HEAD /items/2" + request
+                + hello("Host: localhost"));
+
+        assertThat(answer)
+                .containsSubsequence("200 OK", "\r\n\r\n1HTTP/1.1 404", "200 OK", "\r\n\r\nHTTP/1.1 200 OK")
+                .containsOnlyOnce("Connection: close")
+                .endsWith("hello you");
     }
 
     @Test
-    void closes_the_connection_after_a_body_so_that_it_is_sent_without_delay() throws Exception {
-        String answer = raw("GET /hello HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    void a_draining_server_asks_its_clients_to_close() throws Exception {
+        server.drain();
 
-        assertThat(answer).contains("Connection: close").endsWith("hello you");
+        assertThat(raw("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+                .contains("Connection: close")
+                .endsWith("live");
+    }
+
+    @Test
+    void the_server_frames_the_body_whatever_headers_the_handler_sets() throws Exception {
+        HttpResponse<String> answer = get("/headers");
+
+        assertThat(answer.body()).isEqualTo("body");
+        assertThat(answer.headers().firstValue("X-Padded")).hasValue("value");
+    }
+
+    @Test
+    void large_cookies_are_accepted_up_to_a_limit() throws Exception {
+        String request = "GET /headers HTTP/1.1\r\nHost: localhost\r\nCookie: %s\r\n\r\n";
+
+        assertThat(raw(String.format(request, "x".repeat(200_000)))).contains("X-Cookie-Length: 200000");
+        assertThat(raw(String.format(request, "x".repeat(300_000))))
+                .startsWith("HTTP/1.1 431")
+                .contains("Content-Security-Policy", "Muster-Response");
+    }
+
+    @Test
+    void a_quick_handler_does_not_run_on_an_event_loop() throws Exception {
+        assertThat(get("/thread").body()).isEqualTo("muster-web-quick");
+    }
+
+    @Test
+    void a_client_that_closes_its_output_still_gets_a_slow_response() throws Exception {
+        try (Socket socket = connect()) {
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            send(socket, "GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            socket.shutdownOutput();
+            assertThat(socket.getInputStream().readNBytes(2)).asString().isEqualTo("HT");
+
+            slow.countDown();
+
+            assertThat(socket.getInputStream().readAllBytes())
+                    .asString()
+                    .startsWith("TP/1.1 200 OK")
+                    .endsWith("at last");
+        }
+    }
+
+    @Test
+    void requests_whose_clients_have_gone_give_up_their_places_in_the_queue() throws Exception {
+        for (int i = 0; i < 16 + 256; i++) {
+            try (Socket socket = connect()) {
+                send(socket, "GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            }
+        }
+        await().atMost(PATIENCE).until(() -> arrived.availablePermits() == 16);
+
+        await().atMost(PATIENCE).until(() -> connectionsInMemory() <= 16);
+        slow.countDown();
+
+        assertThat(get("/hello").statusCode()).isEqualTo(200);
+        assertThat(arrived.availablePermits()).isEqualTo(16);
+    }
+
+    @Test
+    void only_health_checks_are_served_beyond_the_limit_of_connections() throws Exception {
+        restartWith(0, PATIENCE);
+
+        assertThat(get("/hello").statusCode()).isEqualTo(503);
+        assertThat(get("/live").body()).isEqualTo("live");
+    }
+
+    private void restartWith(int maxConnections, Duration timeout) throws IOException {
+        server.close();
+        ServerSettings settings = new ServerSettings(
+                () -> maxConnections, 1024, WebServer.MAX_BODY_BYTES, timeout, timeout, PATIENCE, true);
+        server = new WebServer("127.0.0.1", 0, List.of(), routes, settings, null);
+    }
+
+    private static void send(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
     }
 
     private static String hello(String headers) {
@@ -277,24 +374,15 @@ class WebServerTest {
                 "GET /hello HTTP/1.1\r\nHo",
                 "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nx"
             })
-    void stalled_requests_are_evicted_to_make_room(String half) throws Exception {
+    void stalled_requests_do_not_delay_a_health_check(String half) throws Exception {
         List<Socket> halves = new ArrayList<>();
         try {
-            for (int i = 0; i < RequestReaderPool.MAX_THREADS + RequestReaderPool.MAX_QUEUED_REQUESTS / 2; i++) {
-                Socket socket = connect();
-                halves.add(socket);
-                socket.getOutputStream().write(half.getBytes(StandardCharsets.US_ASCII));
+            for (int i = 0; i < 640; i++) {
+                halves.add(connect());
+                send(halves.get(i), half);
             }
-            CompletableFuture<HttpResponse<String>> live = client.sendAsync(
-                    HttpRequest.newBuilder(server.address().resolve("/live")).build(),
-                    HttpResponse.BodyHandlers.ofString());
 
-            await().atMost(PATIENCE).until(() -> {
-                server.disconnectStalledClients(System.nanoTime() + RequestReaderPool.READ_TIMEOUT_UNDER_LOAD_NANOS);
-                return live.isDone();
-            });
-
-            assertThat(live.join().body()).isEqualTo("live");
+            assertThat(get("/live").body()).isEqualTo("live");
         } finally {
             for (Socket socket : halves) {
                 socket.close();
@@ -303,17 +391,29 @@ class WebServerTest {
     }
 
     @Test
+    void a_request_that_stalls_gets_408() throws Exception {
+        restartWith(100, Duration.ofMillis(100));
+
+        assertThat(raw("GET /hello HTTP/1.1\r\nHo")).startsWith("HTTP/1.1 408");
+    }
+
+    @Test
     void a_client_that_does_not_read_its_response_is_disconnected() throws Exception {
+        restartWith(1, Duration.ofMillis(500));
         try (Socket socket = connect()) {
             socket.setSoTimeout((int) PATIENCE.toMillis());
-            socket.getOutputStream()
-                    .write("GET /large HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            send(socket, "GET /large HTTP/1.1\r\nHost: localhost\r\n\r\n");
             assertThat(socket.getInputStream().read()).isEqualTo('H');
 
-            server.disconnectStalledClients(System.nanoTime() + WebServer.RESPONSE_TIMEOUT_NANOS);
+            await().atMost(PATIENCE).until(() -> get("/hello").statusCode() == 200);
 
             assertThat(bytesUntilTheEnd(socket)).isLessThan(LARGE);
         }
+    }
+
+    @Test
+    void a_large_response_arrives_whole() throws Exception {
+        assertThat(get("/large").body().length()).isEqualTo(LARGE);
     }
 
     @ParameterizedTest
@@ -337,7 +437,7 @@ class WebServerTest {
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).until(() -> connectionsInMemory() <= before);
     }
 
-    /** Counts the reachable connections of all JDK servers in this process. */
+    /** Counts the reachable connections of all servers in this process. */
     private static long connectionsInMemory() throws JMException {
         Object histogram = ManagementFactory.getPlatformMBeanServer()
                 .invoke(
@@ -348,7 +448,7 @@ class WebServerTest {
         return histogram
                 .toString()
                 .lines()
-                .filter(line -> line.contains(" sun.net.httpserver.HttpConnection "))
+                .filter(line -> line.endsWith(" dev.muster.runtime.http.Connection"))
                 .mapToLong(line -> Long.parseLong(line.strip().split("\\s+", -1)[1]))
                 .sum();
     }

@@ -75,11 +75,21 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         return readCaller(exchange)
                 .flatMap(caller -> readBody(request, dispatcher, caller)
                         .map(body -> new ApiRequest(request.getMethod().name(), path, query, caller, body))
-                        .flatMap(call -> Mono.fromFuture(api.handle(call).toCompletableFuture(), true))
-                        .onErrorResume(ApiProblem.class, problem -> Mono.just(dispatcher.refuse(problem, caller)))
+                        .flatMap(call -> dispatch(dispatcher, call))
+                        .onErrorResume(
+                                ApiProblem.class,
+                                problem -> Mono.just(dispatcher.refuse(
+                                        problem, request.getMethod().name(), caller)))
                         // The application's filters take part in the write, and must not run on an entity thread.
                         .publishOn(Schedulers.parallel())
                         .flatMap(reply -> writeCharged(reply, exchange.getResponse(), dispatcher, caller)));
+    }
+
+    /** The web server cancels the result when the client has gone. */
+    private static Mono<ApiResponse> dispatch(ApiDispatcher dispatcher, ApiRequest request) {
+        CompletableFuture<Boolean> gone = new CompletableFuture<>();
+        return Mono.fromFuture(dispatcher.dispatch(request, gone).toCompletableFuture(), true)
+                .doOnCancel(() -> gone.complete(true));
     }
 
     /** Fails the write if the memory is needed for others, which makes the web server close the connection. */

@@ -94,7 +94,8 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
             }
             SecuritySupport.keepAuthentication(request);
             Caller caller = readCaller(request);
-            CompletableFuture<ApiResponse> reply = readAndHandle(api, path, caller, request);
+            CompletableFuture<Boolean> gone = new CompletableFuture<>();
+            CompletableFuture<ApiResponse> reply = readAndHandle(api, path, caller, request, gone);
             Function<ApiResponse, UnsentReply> hold = unsent -> new UnsentReply(unsent, caller, api);
             if (reply.isDone() || !request.isAsyncSupported()) {
                 write(hold.apply(reply.join()), webRequest, response);
@@ -104,6 +105,7 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
             async.startDeferredResultProcessing(result);
             CompletableFuture<UnsentReply> held = reply.thenApply(hold);
             result.onCompletion(() -> {
+                gone.complete(true);
                 Object unused = held.thenAccept(unsent -> unsent.charge.release());
             });
             Object unused = held.thenAccept(result::setResult);
@@ -135,14 +137,17 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
     }
 
     private static CompletableFuture<ApiResponse> readAndHandle(
-            ApiHandler api, String path, Caller caller, HttpServletRequest request) throws IOException {
+            ApiHandler api, String path, Caller caller, HttpServletRequest request, CompletableFuture<?> gone)
+            throws IOException {
         ApiDispatcher dispatcher = ApiDispatcher.of(api);
         byte[] body = readBody(dispatcher, caller, request);
         if (body == null) {
-            return CompletableFuture.completedFuture(dispatcher.refuse(ApiProblem.noRoomForBody(), caller));
+            return CompletableFuture.completedFuture(
+                    dispatcher.refuse(ApiProblem.noRoomForBody(), request.getMethod(), caller));
         }
         String query = requireNonNullElse(request.getQueryString(), "");
-        return api.handle(new ApiRequest(request.getMethod(), path, query, caller, body))
+        return dispatcher
+                .dispatch(new ApiRequest(request.getMethod(), path, query, caller, body), gone)
                 .toCompletableFuture();
     }
 

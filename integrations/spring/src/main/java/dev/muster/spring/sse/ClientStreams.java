@@ -1,87 +1,59 @@
 package dev.muster.spring.sse;
 
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.runtime.web.EventWriter;
+import dev.muster.runtime.web.EventWriters;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The application's open event streams. One thread sends all their keep-alive comments. The streams never end on their
- * own, so this bean ends them in the first phase of a shutdown, before the web server waits for its requests.
+ * The application's open event streams. They never end on their own, so this bean ends them in the first phase of a
+ * shutdown, before the web server waits for its requests.
  */
 final class ClientStreams implements SmartLifecycle, DisposableBean {
     static final String LAST_EVENT_ID = "Last-Event-ID";
 
+    /** Stands in for the header, which a page cannot set on a new {@code EventSource}. */
+    static final String LAST_EVENT_ID_PARAMETER = "lastEventId";
+
     /** The second header keeps nginx from buffering the events. */
     static final Map<String, String> HEADERS = Map.of("Cache-Control", "no-store", "X-Accel-Buffering", "no");
 
-    private final Duration stallTimeout;
-    private final Supplier<HttpMemory> memory;
-    private final Set<ClientStream> streams = ConcurrentHashMap.newKeySet();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "muster-sse-keep-alive");
-        thread.setDaemon(true);
-        return thread;
-    });
-
-    /** Initially false, because the web server starts before this bean does. */
-    private volatile boolean isStopped;
+    private final NodeThreads threads = NodeThreads.standalone("muster-sse");
+    private final EventWriters writers;
 
     ClientStreams(Duration keepAlive, Duration stallTimeout, Supplier<HttpMemory> memory) {
-        this.memory = memory;
-        this.stallTimeout = stallTimeout;
-        long millis = keepAlive.toMillis();
-        Future<?> unused = timer.scheduleWithFixedDelay(this::tick, millis, millis, TimeUnit.MILLISECONDS);
+        this.writers = new EventWriters(count -> keepAlive, stallTimeout, memory, threads);
     }
 
-    private void tick() {
-        if (!streams.isEmpty()) {
-            memory.get().unsent().reclaim();
-            streams.forEach(ClientStream::keepAlive);
-        }
-    }
-
-    /** Creates a stream that does nothing until it is signaled or {@linkplain #register registered}. */
-    ClientStream create(Connection connection) {
-        return new ClientStream(connection, stallTimeout, memory.get().unsent(), timer, streams::remove);
-    }
-
-    /** Starts a stream's keep-alive comments, or ends it if the application is shutting down. */
-    void register(ClientStream stream) {
-        streams.add(stream);
-        if (stream.isClosed()) {
-            streams.remove(stream);
-        } else if (isStopped) {
-            stream.shutDown();
-        }
+    EventWriter create(EventSink sink) {
+        return writers.create(sink);
     }
 
     @Override
     public void start() {
-        isStopped = false;
+        writers.resume();
     }
 
     @Override
     public void stop() {
-        isStopped = true;
-        streams.forEach(ClientStream::shutDown);
+        writers.abort();
     }
 
+    /** Initially true, because the web server starts before this bean does. */
     @Override
     public boolean isRunning() {
-        return !isStopped;
+        return !writers.isStopped();
     }
 
     @Override
     public void destroy() {
-        timer.shutdownNow();
+        writers.close();
+        threads.close();
     }
 }

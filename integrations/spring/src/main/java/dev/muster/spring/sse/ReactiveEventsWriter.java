@@ -2,9 +2,12 @@ package dev.muster.spring.sse;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.muster.runtime.http.EventSink;
+import dev.muster.runtime.web.EventWriter;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Flow;
@@ -69,7 +72,9 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
             ServerHttpRequest request,
             ServerHttpResponse response,
             Map<String, Object> hints) {
-        String lastEventId = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
+        String header = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
+        String lastEventId =
+                header != null ? header : request.getQueryParams().getFirst(ClientStreams.LAST_EVENT_ID_PARAMETER);
         return Mono.from(body).flatMap(source -> send(source.open(lastEventId), response));
     }
 
@@ -79,11 +84,10 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
         response.getHeaders().setContentType(new MediaType(MediaType.TEXT_EVENT_STREAM, UTF_8));
         Sinks.Empty<Void> aborted = Sinks.empty();
         Flux<byte[]> chunks = Flux.create(sink -> {
-            ClientStream stream = streams.create(new ReactiveConnection(sink, aborted));
+            EventWriter stream = streams.create(new ReactiveSink(sink, aborted));
             sink.onDispose(stream::onDisconnected);
             sink.onRequest(count -> stream.drain());
-            streams.register(stream);
-            events.subscribe(stream);
+            stream.start(events);
         });
         return response.writeAndFlushWith(
                         chunks.map(bytes -> Mono.just(response.bufferFactory().wrap(bytes))))
@@ -94,15 +98,15 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
                 .or(aborted.asMono());
     }
 
-    private record ReactiveConnection(FluxSink<byte[]> sink, Sinks.Empty<Void> aborted) implements Connection {
+    private record ReactiveSink(FluxSink<byte[]> sink, Sinks.Empty<Void> aborted) implements EventSink {
         @Override
         public boolean isReady() {
             return sink.requestedFromDownstream() > 0;
         }
 
         @Override
-        public void write(byte[] bytes) {
-            sink.next(bytes);
+        public void write(byte[] bytes, int offset, int length) {
+            sink.next(Arrays.copyOfRange(bytes, offset, offset + length));
         }
 
         @Override

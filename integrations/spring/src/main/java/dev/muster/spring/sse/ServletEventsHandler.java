@@ -2,6 +2,8 @@ package dev.muster.spring.sse;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.muster.runtime.http.EventSink;
+import dev.muster.runtime.web.EventWriter;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
 import jakarta.servlet.ServletOutputStream;
@@ -84,7 +86,9 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
             throws Exception {
         HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
         HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
-        Flow.Publisher<ServerSentEvent> events = source.open(request.getHeader(ClientStreams.LAST_EVENT_ID));
+        String header = request.getHeader(ClientStreams.LAST_EVENT_ID);
+        Flow.Publisher<ServerSentEvent> events =
+                source.open(header != null ? header : request.getParameter(ClientStreams.LAST_EVENT_ID_PARAMETER));
 
         response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
         response.setCharacterEncoding("UTF-8");
@@ -103,13 +107,13 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
         return value instanceof ResponseEntity<?> entity ? entity.getBody() : value;
     }
 
-    private final class ServletConnection implements Connection, WriteListener {
+    private final class ServletConnection implements EventSink, WriteListener {
         /** Setting the result ends the request in Spring's usual way, so interceptors release their resources. */
         private final DeferredResult<@Nullable Object> result = new DeferredResult<>(NO_TIMEOUT);
 
         private final ServletOutputStream out;
         private final Flow.Publisher<ServerSentEvent> events;
-        private final ClientStream stream;
+        private final EventWriter stream;
         private final AtomicBoolean isStarted = new AtomicBoolean();
         private boolean needsFlush;
 
@@ -133,8 +137,7 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
         @Override
         public void onWritePossible() {
             if (isStarted.compareAndSet(false, true)) {
-                streams.register(stream);
-                events.subscribe(stream);
+                stream.start(events);
             }
             stream.drain();
         }
@@ -160,9 +163,9 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
         }
 
         @Override
-        public void write(byte[] bytes) throws IOException {
+        public void write(byte[] bytes, int offset, int length) throws IOException {
             needsFlush = true;
-            out.write(bytes);
+            out.write(bytes, offset, length);
         }
 
         @Override

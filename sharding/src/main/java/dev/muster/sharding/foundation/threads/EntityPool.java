@@ -102,6 +102,16 @@ final class EntityPool implements Executor {
         return tier.hasQueuedSubmissions() || tier.getQueuedTaskCount() > 0;
     }
 
+    /** Returns whether no task is queued or running. */
+    boolean isQuiescent() {
+        return tiers.subList(0, highestUsedTier + 1).stream()
+                .allMatch(tier -> tier.isQuiescent() && !tier.hasQueuedSubmissions());
+    }
+
+    boolean isShutdown() {
+        return current.isShutdown();
+    }
+
     /** Chooses the tier, given the threads that are blocked in the latest sample. */
     void adjustTier(List<ThreadProgress> blocked) {
         int index = current.index;

@@ -1,8 +1,8 @@
-package dev.muster.runtime.api.server;
+package dev.muster.runtime.api;
 
-import static dev.muster.runtime.api.server.RawClient.head;
-import static dev.muster.runtime.api.server.RawClient.post;
-import static dev.muster.runtime.api.server.RawClient.watch;
+import static dev.muster.runtime.api.RawClient.head;
+import static dev.muster.runtime.api.RawClient.post;
+import static dev.muster.runtime.api.RawClient.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
@@ -11,6 +11,11 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -26,6 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("real-time")
 class ApiServerTest {
     private static final String ADD_ONE = "{\"by\":1}";
+    private static final Semaphore STALLED = new Semaphore(0);
+    private static final CompletableFuture<Boolean> UNSTALLED = new CompletableFuture<>();
 
     private static Node node;
     private RawClient client;
@@ -39,9 +46,18 @@ class ApiServerTest {
 
         public record Repeat(String text, int times) implements Request<Counter, String> {}
 
+        /** Blocks in its constructor until the test lets it go on. */
+        public record Stall() implements Request<Counter, Long> {
+            public Stall {
+                STALLED.release();
+                UNSTALLED.join();
+            }
+        }
+
         public Counter() {
             super(0L);
             on(Add.class, add -> save(state() + add.by()).thenReply(total -> total));
+            on(Stall.class, stall -> reply(state()));
             on(Get.class, get -> reply(state()));
             on(Reset.class, reset -> save(0L).thenDone());
             on(Repeat.class, repeat -> reply(state() + repeat.text().repeat(repeat.times())));
@@ -56,7 +72,8 @@ class ApiServerTest {
                 .entity(Counter.class, Counter::new)
                 .api(
                         0,
-                        api -> api.expose(Counter.class, Counter.Add.class, Counter.Reset.class)
+                        api -> api.expose(Counter.class, Counter.Add.class, Counter.Reset.class, Counter.Stall.class)
+                                .allowOrigins("https://shop.example")
                                 .exposeQueries(Counter.class, Counter.Get.class, Counter.Repeat.class));
     }
 
@@ -199,6 +216,35 @@ class ApiServerTest {
                 .join();
 
         assertThat(client.readUntil("data: ")).isEqualTo("5");
+    }
+
+    @Test
+    void constructors_that_block_delay_no_other_call() throws Exception {
+        List<RawClient> stalled = new ArrayList<>();
+        try {
+            for (int index = 0; index < 20; index++) {
+                stalled.add(new RawClient(node.apiAddress()).send(post("Counter/stalled/Stall", "")));
+            }
+            assertThat(STALLED.tryAcquire(20, 30, TimeUnit.SECONDS)).isTrue();
+
+            assertThat(client.send(post("Counter/other/Get", "")).read().summary())
+                    .isEqualTo("200 0");
+        } finally {
+            UNSTALLED.complete(true);
+            for (RawClient each : stalled) {
+                each.close();
+            }
+        }
+    }
+
+    @Test
+    void a_page_of_a_listed_origin_can_read_a_refusal_by_the_server() throws IOException {
+        client.send(head("POST /entities/Counter/big/Add", "Content-Length: 5000000", "Origin: https://shop.example"));
+
+        RawClient.Response response = client.read();
+
+        assertThat(response.status()).isEqualTo(413);
+        assertThat(response.headers()).containsEntry("Access-Control-Allow-Origin", "https://shop.example");
     }
 
     static Stream<String> malformedRequests() {

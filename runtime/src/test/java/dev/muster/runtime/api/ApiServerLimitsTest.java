@@ -1,16 +1,15 @@
-package dev.muster.runtime.api.server;
+package dev.muster.runtime.api;
 
-import static dev.muster.runtime.api.server.RawClient.head;
-import static dev.muster.runtime.api.server.RawClient.post;
-import static dev.muster.runtime.api.server.RawClient.watch;
+import static dev.muster.runtime.api.RawClient.head;
+import static dev.muster.runtime.api.RawClient.post;
+import static dev.muster.runtime.api.RawClient.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.api.ApiMetrics;
-import dev.muster.runtime.api.server.ApiServerTest.Counter;
+import dev.muster.runtime.api.ApiServerTest.Counter;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
@@ -33,6 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The server's limits, timeouts, start and shutdown. Each test starts a node with settings of its own. */
 @Tag("slow")
@@ -41,6 +42,7 @@ class ApiServerLimitsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String GET = post("Counter/a/Get", "");
     private static final String WATCH = watch("Counter/a/Get/watch");
+    private static final String PLAIN_WATCH = head("GET /entities/Counter/a/Get/watch", "Accept: */*");
     private static final String LARGE_REPLY = post("Counter/a/Repeat", "{\"text\":\"x\",\"times\":200000}");
     private static final String LARGE_WATCH =
             watch("Counter/a/Repeat/watch?request=%7B%22text%22:%22x%22,%22times%22:200000%7D");
@@ -122,10 +124,47 @@ class ApiServerLimitsTest {
         RawClient first = connect();
         first.send(WATCH).readUntil("data: ");
 
-        assertThat(statusOf(WATCH)).isEqualTo(429);
+        assertThat(statusOf(PLAIN_WATCH)).isEqualTo(429);
+        RawClient.Response forBrowser = connect().send(WATCH).read();
+        assertThat(forBrowser.status()).isEqualTo(200);
+        assertThat(forBrowser.body()).contains("\"status\":429", "\nretry: ");
         first.close();
 
-        awaitStatus(WATCH, 200);
+        awaitStatus(PLAIN_WATCH, 200);
+    }
+
+    @ParameterizedTest(name = "reset: {0}")
+    @ValueSource(booleans = {true, false})
+    void a_call_whose_client_has_gone_gives_up_its_place(boolean isReset) throws IOException {
+        node = builder().settings(Map.of("muster.api.max-requests", 1)).start();
+        RawClient waiter = connect().send(post("Gate/a/Pass", "", "Muster-Timeout-Ms: 300000"));
+        await().atMost(PATIENCE).until(() -> waiting.get() == 1);
+        assertThat(statusOf(GET)).isEqualTo(429);
+
+        waiter.socket.setSoLinger(isReset, 0);
+        waiter.close();
+
+        awaitStatus(GET, 200);
+    }
+
+    @Test
+    void a_browser_is_instructed_to_retry_while_the_node_is_held_in_its_start() throws IOException {
+        int port = findFreePort();
+        CompletableFuture<Node> started = CompletableFuture.supplyAsync(
+                builder().api(port, api -> {}).web(0, (starting, routes) -> opened.join())::start);
+        URI address = URI.create("http://127.0.0.1:" + port);
+        try (RawClient browser =
+                await().atMost(PATIENCE).ignoreExceptions().until(() -> new RawClient(address), any -> true)) {
+            RawClient.Response refusal = browser.send(WATCH).read();
+
+            assertThat(refusal.status()).isEqualTo(200);
+            assertThat(refusal.headers()).containsEntry("Content-Type", "text/event-stream");
+            assertThat(refusal.body()).contains("This node is starting", "\nretry: ");
+            assertThat(browser.send(PLAIN_WATCH).read().status()).isEqualTo(503);
+        } finally {
+            opened.complete("open");
+            node = started.join();
+        }
     }
 
     @Test
@@ -133,7 +172,7 @@ class ApiServerLimitsTest {
         node = builder().settings(Map.of("muster.api.max-watches", 1)).start();
         connect().send(WATCH).readUntil("data: ");
 
-        assertThat(statusOf(WATCH)).isEqualTo(429);
+        assertThat(statusOf(PLAIN_WATCH)).isEqualTo(429);
         assertThat(statusOf("GET /openapi.json HTTP/1.1\r\n\r\n")).isEqualTo(400);
 
         assertThat(ApiMetrics.of(node.apiHandler().orElseThrow()).callsByResult())

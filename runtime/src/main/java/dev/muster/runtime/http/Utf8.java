@@ -1,4 +1,4 @@
-package dev.muster.runtime.web;
+package dev.muster.runtime.http;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -20,7 +20,7 @@ public final class Utf8 {
      * @param part names the part of the request in the error message
      * @throws IllegalArgumentException if the bytes are not UTF-8
      */
-    static String decode(ByteBuffer bytes, String part) {
+    public static String decode(ByteBuffer bytes, String part) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
         } catch (CharacterCodingException e) {

@@ -1,18 +1,12 @@
-package dev.muster.runtime.api.server;
+package dev.muster.runtime.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.DecoderResult;
-import io.netty.handler.codec.http.DefaultLastHttpContent;
-import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpRequestDecoder;
-import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.LastHttpContent;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes one request at a time. While its connection is busy, it leaves pipelined requests undecoded and stops
@@ -20,19 +14,11 @@ import org.jspecify.annotations.Nullable;
  * disconnect.
  */
 final class RequestDecoder extends HttpRequestDecoder {
-    /** Fits an id of 1 KiB in percent escapes, and a watched query of more than 4 KiB. */
-    static final int MAX_REQUEST_LINE_BYTES = 16 << 10;
-
-    static final int MAX_HEADER_BYTES = 16 << 10;
-
     private final Connection connection;
     private boolean isPaused;
-    private @Nullable ChunkSizeGuard chunks;
 
-    RequestDecoder(Connection connection) {
-        super(new HttpDecoderConfig()
-                .setMaxInitialLineLength(MAX_REQUEST_LINE_BYTES)
-                .setMaxHeaderSize(MAX_HEADER_BYTES));
+    RequestDecoder(Connection connection, int maxHeadBytes) {
+        super(new HttpDecoderConfig().setMaxInitialLineLength(maxHeadBytes).setMaxHeaderSize(maxHeadBytes));
         this.connection = connection;
     }
 
@@ -52,27 +38,16 @@ final class RequestDecoder extends HttpRequestDecoder {
             case HANDLING, WRITING -> {
                 isPaused = true;
                 context.channel().config().setAutoRead(false);
+                connection.onInputHidden();
             }
-            case WATCHING, CLOSING -> input.skipBytes(input.readableBytes());
+            case STREAMING, CLOSING -> input.skipBytes(input.readableBytes());
         }
     }
 
     private void decodePart(ChannelHandlerContext context, ByteBuf input, List<Object> output) throws Exception {
         int start = input.readerIndex();
         super.decode(context, input, output);
-        if (chunks != null && input.forEachByte(start, input.readerIndex() - start, chunks) >= 0) {
-            HttpContent invalid = new DefaultLastHttpContent();
-            invalid.setDecoderResult(DecoderResult.failure(new IllegalArgumentException("ambiguous chunk size")));
-            context.fireChannelRead(invalid); // Overtakes the output, which the connection then discards.
-        }
-        for (int index = 0; index < output.size(); index++) {
-            Object part = output.get(index);
-            if (part instanceof LastHttpContent) {
-                chunks = null;
-            } else if (part instanceof HttpMessage head && HttpUtil.isTransferEncodingChunked(head)) {
-                chunks = new ChunkSizeGuard();
-            }
-        }
+        connection.onInput(input.readerIndex() - start, output.isEmpty() ? input.readableBytes() : 0);
     }
 
     @Override
@@ -82,7 +57,7 @@ final class RequestDecoder extends HttpRequestDecoder {
         }
     }
 
-    /** Netty would ignore the length, but a proxy in front of the node may have ignored the encoding instead. */
+    /** Netty may ignore the length, but a proxy in front of the node may have ignored the encoding instead. */
     @Override
     protected void handleTransferEncodingChunkedWithContentLength(HttpMessage message) {
         throw new IllegalArgumentException("both Content-Length and Transfer-Encoding are present");

@@ -1,4 +1,4 @@
-package dev.muster.runtime.api.server;
+package dev.muster.runtime.api;
 
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,0 +1,515 @@
+package dev.muster.runtime.http;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.memory.RequestBodies;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.DateFormatter;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Serves the requests of one connection, one after the other. All methods but {@link #execute} run on its event loop.
+ *
+ * <pre>{@code
+ * IDLE -> READING -> HANDLING -> WRITING -> IDLE
+ *                       |         ^  |
+ *                       v         |  v
+ *                   STREAMING ----+ CLOSING
+ * }</pre>
+ *
+ * <p>A request that is refused while it is being read ends the connection, because it is not certain where the next one
+ * begins. Closing a socket with unread input resets it, which can destroy the refusal before the client has read it. So
+ * the connection first closes only its output, and discards input for a moment (RFC 9112, section 9.6).
+ *
+ * <p>One timer serves all states. It is moved only to an earlier time, so a busy connection rarely touches it.
+ */
+@SuppressWarnings(
+        "FutureReturnValueIgnored") // Nothing can be done if closing fails; writes are checked in whenWritten.
+final class Connection extends ChannelInboundHandlerAdapter {
+    private static final Logger LOG = OneLineLogger.of(HttpServer.class);
+    private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long FIRST_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long NO_LIMIT = Long.MAX_VALUE;
+
+    /** Netty copies what it is given to direct memory, so a large body is written in parts. */
+    private static final int SLICE_BYTES = 64 << 10;
+
+    /** The limit on connections bounds heads up to this size. The rest is charged to the memory budget. */
+    private static final int UNCHARGED_HEAD_BYTES = 32 << 10;
+
+    /** Parsed headers take several times the memory of their text. */
+    private static final int PARSED_BYTES_PER_HEAD_BYTE = 8;
+
+    enum State {
+        IDLE,
+        READING,
+        HANDLING,
+        WRITING,
+        STREAMING,
+        CLOSING
+    }
+
+    private final HttpServer server;
+    private final SocketChannel channel;
+    private final @Nullable InetAddress address;
+    private final boolean isOverLimit;
+    private final @Nullable SslHandler tls;
+    private final RequestDecoder decoder;
+    private final ResponseEncoder encoder = new ResponseEncoder();
+
+    private State state = State.IDLE;
+
+    /** When the state was entered, or the last probe was sent. */
+    private long sinceNanos = System.nanoTime();
+
+    private @Nullable Future<?> timer;
+    private long timerDueNanos;
+
+    private boolean isLastRequest;
+    private boolean isHead;
+    private boolean supportsChunks;
+
+    /** Whether reading cannot reveal a disconnect, because the input has ended or a pipelined request is waiting. */
+    private boolean isInputHidden;
+
+    private int headBytes;
+    private RequestBodies.@Nullable Charge headCharge;
+    private @Nullable RequestHead head;
+    private @Nullable IncomingBody body;
+    private @Nullable ConnectionResponder responder;
+
+    /** Takes over a new channel. If {@code isOverLimit} is set, it has little time, and for one request only. */
+    Connection(HttpServer server, SocketChannel channel, boolean isOverLimit, @Nullable SSLEngine engine) {
+        this.server = server;
+        this.channel = channel;
+        this.address =
+                channel.remoteAddress() == null ? null : channel.remoteAddress().getAddress();
+        this.isOverLimit = isOverLimit;
+        this.isLastRequest = isOverLimit;
+        this.tls = engine == null ? null : new SslHandler(engine);
+        this.decoder = new RequestDecoder(this, server.settings().maxHeadBytes());
+    }
+
+    void start() {
+        if (tls != null) {
+            tls.setHandshakeTimeoutMillis(server.settings().requestTimeout().toMillis());
+            channel.pipeline().addLast(tls);
+        }
+        channel.pipeline().addLast(decoder, encoder, this);
+        channel.closeFuture().addListener(closed -> {
+            state = State.CLOSING;
+            if (timer != null) {
+                timer.cancel(false);
+            }
+            endRequest();
+        });
+        enter(State.IDLE);
+    }
+
+    State state() {
+        return state;
+    }
+
+    /** Runs a task on the event loop, unless the server has stopped. May be called from any thread. */
+    void execute(Runnable task) {
+        try {
+            channel.eventLoop().execute(() -> runGuarded(task));
+        } catch (RejectedExecutionException stopped) {
+            LOG.debug("Dropped an HTTP response, because its server has stopped");
+        }
+    }
+
+    private void runGuarded(Runnable task) {
+        try {
+            task.run();
+        } catch (Throwable thrown) {
+            abort(thrown);
+        }
+    }
+
+    /** Called when the first byte of a request has arrived. */
+    void beginRequest() {
+        isHead = false;
+        isInputHidden = channel.isInputShutdown();
+        headBytes = 0;
+        enter(State.READING);
+    }
+
+    /** Called when the decoder has consumed bytes of a request, and holds others that it cannot decode yet. */
+    void onInput(int consumedBytes, int heldBytes) {
+        if (head != null) {
+            return;
+        }
+        headBytes += consumedBytes;
+        int excessBytes = headBytes + heldBytes - UNCHARGED_HEAD_BYTES;
+        if (excessBytes > 0) {
+            isLastRequest = true; // The decoder would keep the buffer that has grown.
+            if (headCharge == null) {
+                headCharge = server.memory().bodies().open(address);
+            }
+            if (!headCharge.tryResize((long) PARSED_BYTES_PER_HEAD_BYTE * excessBytes)) {
+                refuse(Refusal.noMemory());
+            }
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        try {
+            if (state == State.READING) {
+                read((HttpObject) message);
+            }
+        } catch (Refusal refusal) {
+            refuse(refusal);
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    private void read(HttpObject part) {
+        // The failure's message is not passed on, because it quotes the input.
+        Throwable failure = part.decoderResult().cause();
+        if (failure != null) {
+            throw failure instanceof TooLongFrameException
+                    ? Refusal.headTooLarge(server.settings().maxHeadBytes())
+                    : Refusal.malformed("The request is not valid HTTP/1.1.");
+        }
+        if (part instanceof HttpRequest request) {
+            readHead(request);
+        }
+        if (part instanceof HttpContent content) {
+            IncomingBody incoming = Objects.requireNonNull(body);
+            incoming.append(content.content());
+            if (part instanceof LastHttpContent) {
+                serve(Objects.requireNonNull(head), incoming.bytes());
+            }
+        }
+    }
+
+    private void readHead(HttpRequest request) {
+        isHead = request.method().equals(HttpMethod.HEAD);
+        RequestHead parsed = HeadParser.parse(request, address, peerCertificates());
+        head = parsed;
+        body = new IncomingBody(
+                HttpUtil.getContentLength(request, -1L),
+                server.settings().maxBodyBytes(),
+                server.service().admit(parsed, isOverLimit).open(address));
+        supportsChunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
+        isLastRequest |= !supportsChunks || !HttpUtil.isKeepAlive(request);
+        if (HttpUtil.is100ContinueExpected(request)) {
+            channel.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+        }
+    }
+
+    private List<X509Certificate> peerCertificates() {
+        if (tls == null || !(tls.engine().getWantClientAuth() || tls.engine().getNeedClientAuth())) {
+            return List.of();
+        }
+        try {
+            return Arrays.stream(tls.engine().getSession().getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (SSLPeerUnverifiedException noCertificate) {
+            return List.of();
+        }
+    }
+
+    private void serve(RequestHead request, byte[] content) {
+        releaseInput(); // The service charges for what it keeps.
+        ConnectionResponder created = new ConnectionResponder(this, server);
+        responder = created;
+        enter(State.HANDLING);
+        server.service().serve(request, content, created);
+    }
+
+    private void refuse(Refusal refusal) {
+        LOG.debug("Refused a request from [{}]: {}", channel.remoteAddress(), refusal.getMessage());
+        Response response = server.service().refuse(refusal, head);
+        releaseInput();
+        isLastRequest = true;
+        respond(response, () -> {});
+    }
+
+    void respond(Response response, Runnable onProgress) {
+        HttpResponse message = createHead(response.status(), response.headers());
+        boolean mayDescribeStream = isHead && response.body().length == 0;
+        if (response.allowsBody() && !mayDescribeStream) {
+            message.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, response.body().length);
+        }
+        enter(State.WRITING);
+        channel.write(message, channel.voidPromise());
+        writeBody(isHead || !response.allowsBody() ? new byte[0] : response.body(), 0, onProgress);
+    }
+
+    /** Every response gets its framing headers here. */
+    private HttpResponse createHead(int status, Map<String, String> headers) {
+        HttpResponse message = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
+        headers.forEach((name, value) -> message.headers().set(name, value.strip()));
+        message.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
+        message.headers().set(HttpHeaderNames.DATE, DateFormatter.format(Date.from(Instant.now())));
+        isLastRequest |= !server.keepsAlive() || !HttpUtil.isKeepAlive(message);
+        if (isLastRequest) {
+            message.headers().set("Connection", HttpHeaderValues.CLOSE);
+        }
+        return message;
+    }
+
+    private void writeBody(byte[] bytes, int offset, Runnable onProgress) {
+        int length = Math.min(SLICE_BYTES, bytes.length - offset);
+        if (offset + length == bytes.length) {
+            writeLast(new DefaultLastHttpContent(Unpooled.wrappedBuffer(bytes, offset, length)));
+        } else {
+            writeChunk(bytes, offset, length, () -> {
+                onProgress.run();
+                execute(() -> writeBody(bytes, offset + length, onProgress)); // Lets other connections take a turn.
+            });
+        }
+    }
+
+    /** Writes a part of the body, and runs {@code onWritten} when the socket has taken it. */
+    void writeChunk(byte[] bytes, int offset, int length, Runnable onWritten) {
+        whenWritten(
+                channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, offset, length))),
+                onWritten);
+    }
+
+    private void writeLast(LastHttpContent content) {
+        whenWritten(channel.writeAndFlush(content), () -> {
+            if (isLastRequest || !server.keepsAlive()) {
+                closeGracefully();
+            } else {
+                enter(State.IDLE);
+                resumeReading();
+            }
+            endRequest();
+        });
+    }
+
+    private void whenWritten(ChannelFuture write, Runnable onWritten) {
+        if (!write.isDone() && state == State.WRITING) {
+            checkWithin(RECLAIM_INTERVAL_NANOS);
+        }
+        write.addListener(done -> {
+            if (!done.isSuccess()) {
+                abort(done.cause());
+            } else if (channel.isOpen()) {
+                runGuarded(onWritten);
+            }
+        });
+    }
+
+    /** A stream is the last response, so that a load balancer can choose another node when its client reconnects. */
+    void startStream(Map<String, String> headers, Runnable onWritten) {
+        if (channel.isInputShutdown()) {
+            channel.close();
+            return;
+        }
+        isLastRequest = true;
+        enter(State.STREAMING);
+        resumeReading();
+        HttpResponse message = createHead(HttpResponseStatus.OK.code(), headers);
+        HttpUtil.setTransferEncodingChunked(message, supportsChunks);
+        whenWritten(channel.writeAndFlush(message), onWritten);
+    }
+
+    void endStream() {
+        enter(State.WRITING);
+        writeLast(LastHttpContent.EMPTY_LAST_CONTENT);
+    }
+
+    void closeIfIdle() {
+        if (state == State.IDLE) {
+            channel.close();
+        }
+    }
+
+    /** A client may close its output and still wait for the response, but not in the middle of a stream. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            isLastRequest = true;
+            if (state == State.HANDLING || state == State.WRITING) {
+                onInputHidden();
+            } else {
+                channel.close();
+            }
+        }
+    }
+
+    void onInputHidden() {
+        isInputHidden = true;
+        armTimer();
+    }
+
+    private void enter(State next) {
+        state = next;
+        sinceNanos = System.nanoTime();
+        armTimer();
+    }
+
+    /** Services have timeouts of their own, and so have the writers of streams. */
+    private long timeLimitNanos() {
+        ServerSettings settings = server.settings();
+        return switch (state) {
+            case IDLE -> isOverLimit ? LINGER_NANOS : settings.idleTimeout().toNanos();
+            case READING ->
+                isOverLimit ? LINGER_NANOS : settings.requestTimeout().toNanos();
+            case HANDLING ->
+                isInputHidden && encoder.hasNextInAdvance() ? FIRST_PROBE_NANOS << encoder.sentInAdvance() : NO_LIMIT;
+            case WRITING -> settings.responseTimeout().toNanos();
+            case STREAMING -> NO_LIMIT;
+            case CLOSING -> LINGER_NANOS;
+        };
+    }
+
+    private void armTimer() {
+        long limitNanos = timeLimitNanos();
+        if (limitNanos != NO_LIMIT) {
+            checkWithin(sinceNanos + limitNanos - System.nanoTime());
+        }
+    }
+
+    private void checkWithin(long delayNanos) {
+        long dueNanos = System.nanoTime() + delayNanos;
+        if (!channel.isOpen() || (timer != null && timerDueNanos - dueNanos <= 0)) {
+            return;
+        } else if (timer != null) {
+            timer.cancel(false);
+        }
+        timerDueNanos = dueNanos;
+        timer = channel.eventLoop().schedule(() -> runGuarded(this::checkTimeout), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void checkTimeout() {
+        timer = null;
+        long limitNanos = timeLimitNanos();
+        if (System.nanoTime() - sinceNanos >= limitNanos) {
+            switch (state) {
+                case READING ->
+                    refuse(Refusal.tooSlow(Duration.ofNanos(limitNanos).toMillis()));
+                case HANDLING -> probe();
+                case WRITING -> disconnect("it has stopped reading");
+                case IDLE, STREAMING, CLOSING -> channel.close();
+            }
+            return;
+        }
+        if (state == State.WRITING) {
+            server.memory().unsent().reclaim();
+            checkWithin(RECLAIM_INTERVAL_NANOS);
+        }
+        armTimer();
+    }
+
+    /** If the client has gone, its machine answers this byte with a reset, and the next write fails. */
+    private void probe() {
+        whenWritten(channel.pipeline().context(encoder).writeAndFlush(encoder.nextInAdvance()), () -> {});
+        enter(state);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+        abort(failure);
+    }
+
+    private void abort(Throwable failure) {
+        if (failure instanceof IOException || failure instanceof DecoderException) {
+            // The message of a TLS failure may contain the bytes of a request.
+            disconnect(Objects.requireNonNullElse(failure.getCause(), failure)
+                    .getClass()
+                    .getSimpleName());
+        } else {
+            LOG.warn("Failed to serve an HTTP connection from [{}]", channel.remoteAddress(), failure);
+            disconnect("internal error");
+        }
+    }
+
+    void disconnect(String reason) {
+        LOG.debug("Disconnecting the HTTP client [{}]: {}", channel.remoteAddress(), reason);
+        // Bypasses TLS, which would first wait for the unsent bytes.
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        if (first != null) {
+            first.close();
+        }
+    }
+
+    private void closeGracefully() {
+        enter(State.CLOSING);
+        if (channel.isInputShutdown()) {
+            channel.close();
+            return;
+        }
+        resumeReading();
+        if (tls == null) {
+            channel.shutdownOutput();
+        } else {
+            tls.closeOutbound().addListener(sent -> channel.shutdownOutput());
+        }
+    }
+
+    private void resumeReading() {
+        ChannelHandlerContext context = channel.pipeline().context(decoder);
+        if (context != null) {
+            decoder.resume(context);
+        }
+    }
+
+    private void releaseInput() {
+        head = null;
+        if (body != null) {
+            body.release();
+            body = null;
+        }
+    }
+
+    private void endRequest() {
+        releaseInput();
+        if (headCharge != null) {
+            headCharge.close();
+        }
+        ConnectionResponder ended = responder;
+        if (ended != null) {
+            responder = null;
+            ended.ended().complete(null);
+        }
+    }
+}

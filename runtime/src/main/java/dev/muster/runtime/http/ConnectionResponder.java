@@ -1,0 +1,99 @@
+package dev.muster.runtime.http;
+
+import dev.muster.runtime.memory.UnsentResponses;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Passes the response to one request from any thread to the event loop of its connection. */
+final class ConnectionResponder implements Responder {
+    private final Connection connection;
+    private final HttpServer server;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final AtomicBoolean hasResponded = new AtomicBoolean();
+
+    ConnectionResponder(Connection connection, HttpServer server) {
+        this.connection = connection;
+        this.server = server;
+    }
+
+    /** Charges the body before it is queued, so that responses cannot pile up in front of the event loop. */
+    @Override
+    public void send(Response response) {
+        if (hasResponded.getAndSet(true) || ended.isDone()) {
+            return;
+        }
+        UnsentResponses unsent = server.memory().unsent();
+        Runnable drop = () -> execute(() -> connection.disconnect("its unread response takes memory that others need"));
+        UnsentResponses.Charge charge = server.settings().sparesReaders()
+                ? unsent.chargeSparingReader(response.body().length, drop)
+                : unsent.charge(null, response.body().length, drop);
+        Object unused = ended.whenComplete((done, failure) -> charge.release());
+        execute(() -> connection.respond(response, charge::onProgress));
+    }
+
+    @Override
+    public EventSink startStream(Map<String, String> headers, Runnable onReady) {
+        Sink sink = new Sink(onReady, /* isDetached= */ hasResponded.getAndSet(true));
+        if (!sink.isDetached) {
+            execute(() -> connection.startStream(headers, sink));
+        }
+        return sink;
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+
+    /** Runs a task on the event loop, unless the connection has closed or moved on to its next request. */
+    private void execute(Runnable task) {
+        connection.execute(() -> {
+            if (!ended.isDone()) {
+                task.run();
+            }
+        });
+    }
+
+    /** Has at most one write in progress. It runs as a callback when the socket has taken that write. */
+    private final class Sink implements EventSink, Runnable {
+        private final Runnable onReady;
+
+        /** Whether another response came first. The sink then never becomes ready. */
+        private final boolean isDetached;
+
+        private volatile boolean isReady;
+
+        Sink(Runnable onReady, boolean isDetached) {
+            this.onReady = onReady;
+            this.isDetached = isDetached;
+        }
+
+        @Override
+        public boolean isReady() {
+            return isReady;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+            isReady = false;
+            execute(() -> connection.writeChunk(bytes, offset, length, this));
+        }
+
+        @Override
+        public void run() {
+            isReady = true;
+            onReady.run();
+        }
+
+        @Override
+        public void end(Ending ending) {
+            if (!isDetached) {
+                execute(
+                        ending == Ending.COMPLETED
+                                ? connection::endStream
+                                : () -> connection.disconnect("its event stream was cut off"));
+            }
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.muster.runtime.http;
+
+/** The refusal of a request that has not been read completely. Its message is safe to send to the client. */
+@SuppressWarnings("serial") // Never serialized.
+public final class Refusal extends RuntimeException {
+    /** Why a request is refused. */
+    public enum Reason {
+        MALFORMED,
+        HEAD_TOO_LARGE,
+        BODY_TOO_LARGE,
+        TOO_SLOW,
+        NO_MEMORY,
+        TOO_MANY_CONNECTIONS
+    }
+
+    private final Reason reason;
+
+    private Refusal(Reason reason, String detail) {
+        super(detail, null, false, false);
+        this.reason = reason;
+    }
+
+    public static Refusal bodyTooLarge(int maxBytes) {
+        return new Refusal(Reason.BODY_TOO_LARGE, "A body may have at most " + maxBytes + " bytes.");
+    }
+
+    public static Refusal noMemory() {
+        return new Refusal(Reason.NO_MEMORY, "This node has no memory for the request now. Try again later.");
+    }
+
+    public static Refusal tooManyConnections() {
+        return new Refusal(Reason.TOO_MANY_CONNECTIONS, "This node has reached its limit of connections.");
+    }
+
+    static Refusal malformed(String detail) {
+        return new Refusal(Reason.MALFORMED, detail);
+    }
+
+    static Refusal headTooLarge(int maxBytes) {
+        return new Refusal(
+                Reason.HEAD_TOO_LARGE,
+                "The request line may have at most " + maxBytes + " bytes, and the headers " + maxBytes + ".");
+    }
+
+    static Refusal tooSlow(long limitMillis) {
+        return new Refusal(Reason.TOO_SLOW, "A request must arrive within " + limitMillis + " ms of its first byte.");
+    }
+
+    public Reason reason() {
+        return reason;
+    }
+}

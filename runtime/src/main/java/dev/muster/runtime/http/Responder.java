@@ -1,0 +1,22 @@
+package dev.muster.runtime.http;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends the response to one request. Only the first response counts. Thread safe. */
+public interface Responder {
+    void send(Response response);
+
+    /**
+     * Sends status 200 with headers, and returns the sink for a body of unknown length.
+     *
+     * @param onReady runs whenever the sink has become ready, and must not block
+     */
+    EventSink startStream(Map<String, String> headers, Runnable onReady);
+
+    /**
+     * Returns the future that completes when the response has been sent, or the client has gone. Its callbacks may run
+     * on an event loop.
+     */
+    CompletableFuture<Void> ended();
+}

@@ -1,0 +1,30 @@
+package dev.muster.runtime.web;
+
+import org.jspecify.annotations.Nullable;
+
+/** Runs one client's tasks, one at a time, so that an interrupt cannot hit another task of the same thread. */
+final class Interruptible {
+    /** Guarded by this. */
+    private @Nullable Thread worker;
+
+    void run(Runnable task) {
+        synchronized (this) {
+            worker = Thread.currentThread();
+        }
+        try {
+            task.run();
+        } finally {
+            synchronized (this) {
+                worker = null;
+                Thread.interrupted();
+            }
+        }
+    }
+
+    /** Interrupts the task that is running, if any. */
+    synchronized void interrupt() {
+        if (worker != null) {
+            worker.interrupt();
+        }
+    }
+}
