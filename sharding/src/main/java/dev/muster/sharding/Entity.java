@@ -99,11 +99,25 @@ public abstract class Entity<E extends Entity<E>> {
      * @param handler receives the message and the reason for the rejection
      * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
      */
-    // The runtime calls the handler only with messages of the class that it was registered for.
-    @SuppressWarnings("unchecked")
     protected final <Q extends Request<?, ?>> void onRejected(
             Class<Q> messageType, BiFunction<? super Q, String, Effect<Void>> handler) {
-        runtime.addRejectionHandler(messageType, (message, reason) -> handler.apply((Q) message, reason));
+        onRejection(
+                messageType, (message, rejection) -> handler.apply(message, String.valueOf(rejection.getMessage())));
+    }
+
+    /**
+     * Like {@link #onRejected}, for a handler that needs the {@linkplain RequestRejected#code() code} of the rejection.
+     * A type of message can have only one of the two.
+     *
+     * @param messageType the record class of the message that was sent
+     * @param handler receives the message and the rejection
+     * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
+     */
+    // The runtime calls the handler only with messages of the class that it was registered for.
+    @SuppressWarnings("unchecked")
+    protected final <Q extends Request<?, ?>> void onRejection(
+            Class<Q> messageType, BiFunction<? super Q, RequestRejected, Effect<Void>> handler) {
+        runtime.addRejectionHandler(messageType, (message, rejection) -> handler.apply((Q) message, rejection));
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,22 @@ class RejectionCodeTest {
                 queue.rejectAll("full", "The room is full.");
                 return save(true).thenDone();
             });
+        }
+    }
+
+    static final class Guest extends DurableEntity<Guest, String> {
+        record Visit() implements Request<Guest, Void> {}
+
+        Guest() {
+            super("");
+            on(
+                    Visit.class,
+                    visit -> save("out")
+                            .thenSend(entity(Door.class, "front"), new Door.Enter())
+                            .thenDone());
+            onRejection(
+                    Door.Enter.class,
+                    (enter, rejection) -> save(rejection.code().orElseThrow()).thenDone());
         }
     }
 
@@ -62,6 +79,17 @@ class RejectionCodeTest {
 
         assertThat(waiting)
                 .allSatisfy(outcome -> assertThat(outcome.rejectionCode()).contains("full"));
+    }
+
+    @Test
+    void the_sender_of_an_outbox_message_gets_the_code() {
+        EntityKit<Guest> guest = EntityKit.of(Guest::new, "ann");
+        guest.ask(new Guest.Visit());
+
+        guest.sent().get(0).fail(RequestRejected.withCode("closed", "The door is closed."));
+        guest.advance(Duration.ZERO);
+
+        assertThat(guest.state()).isEqualTo("closed");
     }
 
     @ParameterizedTest

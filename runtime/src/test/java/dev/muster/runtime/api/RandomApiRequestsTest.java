@@ -32,7 +32,7 @@ class RandomApiRequestsTest {
             List.of("GET", "/entities/Till/a/GetBelow/watch", ""),
             List.of("GET", "/openapi.json", ""));
     private static final List<List<String>> HEADERS = List.of(
-            List.of("Content-Type", "application/json; charset=utf-8"),
+            List.of("Content-Type", "application/json; charset=utf-8; v=\"1\""),
             List.of("Host", "localhost:80"),
             List.of("Origin", "http://localhost:80"),
             List.of("Idempotency-Key", "\"0190a1b2-c3d4-7000-8000-000000000000\""),

@@ -3,6 +3,7 @@ package dev.muster.sharding.spi;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
 import java.time.Instant;
@@ -27,7 +28,7 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     void addReplyHandler(Class<?> type, BiFunction<Object, @Nullable Object, Effect<?>> handler);
 
-    void addRejectionHandler(Class<?> type, BiFunction<Object, String, Effect<?>> handler);
+    void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler);
 
     void addRequestUpcast(Class<?> legacy, Class<?> current, Function<Object, Object> upcast);
 

@@ -5,6 +5,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
@@ -72,7 +73,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     }
 
     @Override
-    public void addRejectionHandler(Class<?> type, BiFunction<Object, String, Effect<?>> handler) {
+    public void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler) {
         behavior.handlers().addRejectionHandler(type, handler);
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -37,7 +38,7 @@ public final class HandlerRegistry {
 
     private static final class ResponseHandlers {
         private final Map<Class<?>, BiFunction<Object, @Nullable Object, Effect<?>>> replies = new HashMap<>();
-        private final Map<Class<?>, BiFunction<Object, String, Effect<?>>> rejections = new HashMap<>();
+        private final Map<Class<?>, BiFunction<Object, RequestRejected, Effect<?>>> rejections = new HashMap<>();
         private @Nullable TaggedReplyHandler tagged;
     }
 
@@ -122,7 +123,7 @@ public final class HandlerRegistry {
     }
 
     /** Registers the handler for rejections of outbox messages of the given class. */
-    public void addRejectionHandler(Class<?> message, BiFunction<Object, String, Effect<?>> handler) {
+    public void addRejectionHandler(Class<?> message, BiFunction<Object, RequestRejected, Effect<?>> handler) {
         requireInConstructor(formatCall("onRejected", message));
         if (getOrCreateResponseHandlers().rejections.putIfAbsent(message, handler) != null) {
             throw duplicateHandlerError("onRejected", message);
@@ -160,7 +161,10 @@ public final class HandlerRegistry {
             return () -> tagged.onRejected(tag, code, reason);
         }
         var handler = responseHandlers == null ? null : responseHandlers.rejections.get(message.getClass());
-        return handler == null ? null : () -> handler.apply(message, reason);
+        return handler == null
+                ? null
+                : () -> handler.apply(
+                        message, code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason));
     }
 
     /**
