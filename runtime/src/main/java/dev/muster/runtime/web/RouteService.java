@@ -39,10 +39,10 @@ final class RouteService implements HttpService {
     /** The responses that {@link #drain} waits for. */
     private final Set<Responder> inProgress = ConcurrentHashMap.newKeySet();
 
-    RouteService(Routes routes, HostPolicy policy, String contentSecurityPolicy, Pages pages) {
+    RouteService(Routes routes, HostPolicy policy, Pages pages) {
         this.routes = routes;
         this.policy = policy;
-        this.site = new SiteHeaders(contentSecurityPolicy, policy.names());
+        this.site = new SiteHeaders(policy.contentSecurityPolicy(), policy.names());
         this.streams = pages.streams();
         NodeThreads threads = pages.threads();
         this.handlers = threads.newFixedPool(threads.named("muster-web-handler"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);

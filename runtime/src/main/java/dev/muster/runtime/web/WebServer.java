@@ -49,7 +49,7 @@ public final class WebServer implements AutoCloseable {
             throws IOException {
         HostPolicy policy = HostPolicy.of(host, names);
         this.pages = new Pages(routes);
-        this.service = new RouteService(routes, policy, policy.contentSecurityPolicy(), pages);
+        this.service = new RouteService(routes, policy, pages);
         this.server = new HttpServer(settings, service, routes.memory(), tls);
         try {
             // A program that starts only this server keeps running until it is closed.

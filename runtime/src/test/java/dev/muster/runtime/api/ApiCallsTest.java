@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -286,6 +287,8 @@ class ApiCallsTest {
         String body = " ".repeat(100_000) + "{}";
         assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
         budget.charge(MemoryUse.REPLAY, budget.limitBytes());
+        long otherBodies = budget.room(MemoryUse.BODIES) - 50_000;
+        budget.charge(MemoryUse.BODIES, otherBodies);
         try {
             assertProblem(post(limited, "Till/a/Get", body), ProblemType.OVERLOADED);
             assertThat(post(limited, "Till/a/Get", "{}").status()).isEqualTo(200);
@@ -293,8 +296,9 @@ class ApiCallsTest {
             release("large", 1);
             await().atMost(PATIENCE).until(() -> ApiMetrics.of(limited).requestsInProgress() == 0);
             assertThat(post(limited, "Till/a/Get", body).status()).isEqualTo(200);
-            assertThat(budget.usedBytes(MemoryUse.BODIES)).isZero();
+            assertThat(budget.usedBytes(MemoryUse.BODIES)).isEqualTo(otherBodies);
         } finally {
+            budget.release(MemoryUse.BODIES, otherBodies);
             budget.release(MemoryUse.REPLAY, budget.limitBytes());
         }
     }
@@ -387,7 +391,12 @@ class ApiCallsTest {
     }
 
     private static void release(String id, int expectedCount) {
-        assertThat(shop.node.entity(Till.class, id).await(new Till.Release())).isEqualTo(expectedCount);
+        AtomicInteger released = new AtomicInteger();
+        await().atMost(PATIENCE)
+                .until(
+                        () -> released.addAndGet(
+                                shop.node.entity(Till.class, id).await(new Till.Release())),
+                        count -> count == expectedCount);
     }
 
     private static ApiResponse openWatch(String path, String query) {

@@ -150,8 +150,10 @@ class ApiServerLimitsTest {
     @Test
     void a_browser_is_instructed_to_retry_while_the_node_is_held_in_its_start() throws IOException {
         int port = findFreePort();
+        int seedPort = findFreePort();
+        String seed = "127.0.0.1:" + seedPort;
         CompletableFuture<Node> started = CompletableFuture.supplyAsync(
-                builder().api(port, api -> {}).web(0, (starting, routes) -> opened.join())::start);
+                builder().seeds(seed).joinTimeout(Duration.ofMinutes(2)).api(port, api -> {})::start);
         URI address = URI.create("http://127.0.0.1:" + port);
         try (RawClient browser =
                 await().atMost(PATIENCE).ignoreExceptions().until(() -> new RawClient(address), any -> true)) {
@@ -162,8 +164,8 @@ class ApiServerLimitsTest {
             assertThat(refusal.body()).contains("This node is starting", "\nretry: ");
             assertThat(browser.send(PLAIN_WATCH).read().status()).isEqualTo(503);
         } finally {
-            opened.complete("open");
-            node = started.join();
+            node = builder().port(seedPort).seeds(seed).start();
+            started.join().close();
         }
     }
 
@@ -206,7 +208,8 @@ class ApiServerLimitsTest {
         connect().send(huge);
 
         await().atMost(PATIENCE).until(() -> budget().refusals(MemoryUse.UNSENT_REPLIES) > 0);
-        assertThat(statusOf(LARGE_REPLY)).isEqualTo(200);
+        // Another operation, because the node now expects the replies of the first to be huge.
+        assertThat(statusOf(post("Counter/a/Pad", "{\"length\":200000}"))).isEqualTo(200);
         for (RawClient client : clients) {
             client.close();
         }

@@ -46,6 +46,8 @@ class ApiServerTest {
 
         public record Repeat(String text, int times) implements Request<Counter, String> {}
 
+        public record Pad(int length) implements Request<Counter, String> {}
+
         /** Blocks in its constructor until the test lets it go on. */
         public record Stall() implements Request<Counter, Long> {
             public Stall {
@@ -57,6 +59,7 @@ class ApiServerTest {
         public Counter() {
             super(0L);
             on(Add.class, add -> save(state() + add.by()).thenReply(total -> total));
+            on(Pad.class, pad -> reply(" ".repeat(pad.length())));
             on(Stall.class, stall -> reply(state()));
             on(Get.class, get -> reply(state()));
             on(Reset.class, reset -> save(0L).thenDone());
@@ -72,7 +75,12 @@ class ApiServerTest {
                 .entity(Counter.class, Counter::new)
                 .api(
                         0,
-                        api -> api.expose(Counter.class, Counter.Add.class, Counter.Reset.class, Counter.Stall.class)
+                        api -> api.expose(
+                                        Counter.class,
+                                        Counter.Add.class,
+                                        Counter.Reset.class,
+                                        Counter.Pad.class,
+                                        Counter.Stall.class)
                                 .allowOrigins("https://shop.example")
                                 .exposeQueries(Counter.class, Counter.Get.class, Counter.Repeat.class));
     }

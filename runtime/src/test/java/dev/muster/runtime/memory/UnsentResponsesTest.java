@@ -41,7 +41,7 @@ class UnsentResponsesTest {
     }
 
     @Test
-    void a_blocking_write_is_disconnected_only_when_it_stops_advancing() {
+    void a_spared_reader_is_disconnected_only_when_it_stops_advancing() {
         UnsentResponses.Charge reading = unsent.chargeSparingReader(40 * MIB, () -> disconnected.add("reading"));
         unsent.chargeSparingReader(40 * MIB, () -> disconnected.add("stalled"));
 
@@ -50,6 +50,16 @@ class UnsentResponsesTest {
         unsent.reclaim();
 
         assertThat(disconnected).containsExactly("stalled");
+    }
+
+    @Test
+    void only_a_few_readers_are_spared_beyond_the_ceiling() {
+        for (int index = 0; index <= UnsentResponses.MAX_SPARED; index++) {
+            String client = "client " + index;
+            unsent.chargeSparingReader(40 * MIB, () -> disconnected.add(client));
+        }
+
+        assertThat(disconnected).containsExactly("client " + UnsentResponses.MAX_SPARED);
     }
 
     @Test
