@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
 import java.time.Duration;
@@ -27,9 +28,8 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
 
     private final Flow.Subscriber<? super ServerSentEvent> subscriber;
     private final EventEncoding encoding;
-    private final boolean startsWithGap;
 
-    /** Holds at most the opening message or one element, and a failure. */
+    /** Holds at most the opening message or one element with a gap before it, and a failure. */
     private final Queue<ServerSentEvent> ready = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong demand = new AtomicLong();
@@ -38,16 +38,22 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     private final AtomicInteger signals = new AtomicInteger(1);
 
     private volatile Flow.@Nullable Subscription upstream;
+
+    /** The client's position, until a publisher that cannot resume by itself has passed it. */
+    private volatile @Nullable FeedPosition skipUpTo;
+
     private volatile boolean isAwaitingElement;
     private volatile boolean isUpstreamDone;
     private volatile boolean isCanceled;
     private volatile boolean hasInvalidDemand;
 
     EncodingSubscription(
-            Flow.Subscriber<? super ServerSentEvent> subscriber, EventEncoding encoding, boolean startsWithGap) {
+            Flow.Subscriber<? super ServerSentEvent> subscriber,
+            EventEncoding encoding,
+            @Nullable FeedPosition skipUpTo) {
         this.encoding = encoding;
         this.subscriber = Objects.requireNonNull(subscriber, "the subscriber must not be null");
-        this.startsWithGap = startsWithGap;
+        this.skipUpTo = skipUpTo;
     }
 
     /** Returns a random time for a browser to wait before it reconnects. */
@@ -81,11 +87,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
             return;
         }
         try {
-            ready.add(
-                    startsWithGap && element instanceof Update.Started<?> started
-                            ? encoding.encodeElement(
-                                    new Update.Gap<>(started.position(), Update.GapReason.UNKNOWN_POSITION))
-                            : encoding.encodeElement(element));
+            enqueue(element);
         } catch (Throwable thrown) { // Encoding calls the accessors of user classes.
             cancelUpstream();
             onError(thrown);
@@ -93,6 +95,26 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         }
         isAwaitingElement = false;
         signal();
+    }
+
+    /** Skips the updates that the client has seen, and reports a gap if the publisher starts elsewhere. */
+    private void enqueue(Object element) {
+        FeedPosition seen = skipUpTo;
+        if (seen != null && element instanceof Update<?> update) {
+            FeedPosition position = update.position();
+            boolean isSameEpoch = position.epoch() == seen.epoch();
+            boolean isFromNow = update instanceof Update.Started<?>
+                    || (update instanceof Update.Gap<?> gap && gap.reason() == Update.GapReason.UNKNOWN_POSITION);
+            if (isSameEpoch && !isFromNow && position.sequenceNr() <= seen.sequenceNr()) {
+                return;
+            }
+            if (!(update instanceof Update.Gap<?>) && !position.equals(seen) && (isFromNow || !isSameEpoch)) {
+                ready.add(encoding.encodeElement(new Update.Gap<>(
+                        seen, isSameEpoch ? Update.GapReason.UNKNOWN_POSITION : Update.GapReason.OWNER_CHANGED)));
+            }
+        }
+        skipUpTo = null;
+        ready.add(encoding.encodeElement(element));
     }
 
     /** Pages close their stream on {@code failed}, so a temporary failure only ends it, and the browser reconnects. */

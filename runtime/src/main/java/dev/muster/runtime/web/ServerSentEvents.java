@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * opened any number of times.
  */
 public final class ServerSentEvents {
+    /** Every feed answers this position with a gap, and continues from now. */
+    private static final FeedPosition UNREACHED = new FeedPosition(0, Long.MAX_VALUE);
+
     private final Flow.Publisher<?> source;
     private final @Nullable Feed<?> resumable;
 
@@ -57,7 +60,8 @@ public final class ServerSentEvents {
     /**
      * Returns the events for a watch, or for any other publisher of immutable values that Muster can encode. A client
      * that reconnects subscribes again, and so gets the current reply of a watch. The result of {@link Feed#after}
-     * continues where the client was instead.
+     * continues where the client was instead. If another publisher passes on the updates of one feed, the client skips
+     * those that it has seen, and gets {@code gap} if that publisher starts from a later point.
      */
     public static ServerSentEvents of(Flow.Publisher<?> watch) {
         return new ServerSentEvents(watch, watch instanceof Feed<?> feed ? feed : null);
@@ -116,19 +120,19 @@ public final class ServerSentEvents {
      *     position, a feed sends {@code gap} and continues from now
      */
     public Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId) {
-        if (resumable == null || lastEventId == null || lastEventId.isBlank()) {
-            return encode(source, false);
+        if (lastEventId == null || lastEventId.isBlank()) {
+            return encode(source, null);
         }
         FeedPosition position;
         try {
             position = FeedPosition.parse(lastEventId.strip());
         } catch (IllegalArgumentException malformed) {
-            return encode(resumable, true);
+            return encode(resumable == null ? source : resumable.after(UNREACHED), null);
         }
-        return encode(resumable.after(position), false);
+        return resumable == null ? encode(source, position) : encode(resumable.after(position), null);
     }
 
-    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, boolean startsWithGap) {
-        return subscriber -> new EncodingSubscription(subscriber, encoding, startsWithGap).start(values);
+    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, @Nullable FeedPosition skipUpTo) {
+        return subscriber -> new EncodingSubscription(subscriber, encoding, skipUpTo).start(values);
     }
 }

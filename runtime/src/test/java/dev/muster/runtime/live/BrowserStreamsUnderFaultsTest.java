@@ -9,13 +9,18 @@ import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.Feed;
+import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.Topic;
+import dev.muster.sharding.Update;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Flow;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,8 +33,12 @@ class BrowserStreamsUnderFaultsTest {
         private Recorder<ServerSentEvent> connection;
 
         Browser(ServerSentEvents source) {
+            this(source, null);
+        }
+
+        Browser(ServerSentEvents source, String lastEventId) {
             this.source = source;
-            this.connection = Recorder.of(source.open(null));
+            this.connection = Recorder.of(source.open(lastEventId));
         }
 
         void reconnect() {
@@ -81,6 +90,51 @@ class BrowserStreamsUnderFaultsTest {
 
             assertThat(browser.close()).isEqualTo(expected);
         });
+    }
+
+    @Test
+    void a_malformed_last_event_id_gives_a_gap_and_continues_from_now() {
+        try (ApplicationKit app = ApplicationKit.of(application().topics(), 1)) {
+            Feed<Tally.Reached> feed = app.eventsOf(Tally.class, "t");
+            Topic<Tally.Reached> topic = app.topic("totals", Tally.Reached.class);
+            app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
+            app.await(topic.publish(new Tally.Reached(1)));
+            List<Browser> browsers = Stream.of(
+                            ServerSentEvents.of(feed),
+                            ServerSentEvents.of(feed, FeedPosition.START),
+                            ServerSentEvents.of(feed.after(0)),
+                            ServerSentEvents.of(topic.after(FeedPosition.START)))
+                    .map(events -> new Browser(events, "-1x"))
+                    .toList();
+            app.settle();
+
+            app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
+            app.await(topic.publish(new Tally.Reached(2)));
+            app.settle();
+
+            assertThat(browsers)
+                    .extracting(Browser::close)
+                    .containsOnly(List.of("gap {\"reason\":\"UNKNOWN_POSITION\"}", "{\"total\":2}"));
+        }
+    }
+
+    @Test
+    @SuppressWarnings("UnnecessaryMethodReference") // It hides that the publisher is a feed.
+    void a_publisher_of_updates_that_is_no_feed_repeats_nothing_and_reports_what_it_misses() {
+        try (ApplicationKit app = ApplicationKit.of(application(), 1)) {
+            Feed<Tally.Reached> feed = app.eventsOf(Tally.class, "t");
+            Flow.Publisher<Update<Tally.Reached>> fromStart = feed.after(0)::subscribe;
+            Flow.Publisher<Update<Tally.Reached>> fromNow = feed::subscribe;
+            app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
+            app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
+
+            Browser replaying = new Browser(ServerSentEvents.of(fromStart), "1");
+            Browser late = new Browser(ServerSentEvents.of(fromNow), "1");
+            app.settle();
+
+            assertThat(replaying.close()).containsExactly("{\"total\":2}");
+            assertThat(late.close()).containsExactly("gap {\"reason\":\"UNKNOWN_POSITION\"}", "started {}");
+        }
     }
 
     @ParameterizedTest

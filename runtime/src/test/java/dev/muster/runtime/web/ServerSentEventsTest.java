@@ -2,11 +2,7 @@ package dev.muster.runtime.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.Feed;
-import dev.muster.sharding.FeedPosition;
-import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Update;
 import dev.muster.sharding.Wire;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -137,30 +133,6 @@ class ServerSentEventsTest {
 
         assertThat(client.data()).isEmpty();
         assertThat(client.isComplete).isTrue();
-    }
-
-    @Test
-    void a_malformed_last_event_id_gives_a_gap_and_continues_from_now() {
-        SubmissionPublisher<Update<String>> fromNow = new SubmissionPublisher<>(Runnable::run, 16);
-        Feed<String> feed = new Feed<>() {
-            @Override
-            public LivePublisher<Update<String>> after(FeedPosition position) {
-                return new SubmissionPublisher<Update<String>>()::subscribe;
-            }
-
-            @Override
-            public void subscribe(Flow.Subscriber<? super Update<String>> subscriber) {
-                fromNow.subscribe(subscriber);
-            }
-        };
-        Client client = new Client(ServerSentEvents.of(feed, FeedPosition.START).open("-1x"), 10);
-
-        fromNow.submit(new Update.Started<>(new FeedPosition(0, 7)));
-        fromNow.submit(new Update.Item<>(new FeedPosition(0, 8), "next"));
-
-        assertThat(client.events.stream().skip(1).map(ServerSentEvent::toWireFormat))
-                .containsExactly(
-                        "id: 7\nevent: gap\ndata: {\"reason\":\"UNKNOWN_POSITION\"}\n\n", "id: 8\ndata: \"next\"\n\n");
     }
 
     private static final class Client implements Flow.Subscriber<ServerSentEvent> {
