@@ -134,7 +134,7 @@ public final class Api {
      * api.rejectionStatus("not-found", 404).rejectionStatus("invalid-amount", 422);
      * }</pre>
      *
-     * <p>The status also applies to a rejection that a Spring controller does not catch.
+     * <p>The status also applies to a rejection that a route or a Spring controller does not catch.
      *
      * @param status 400, 403, 404, 409 or 422
      * @throws IllegalArgumentException if the code or the status is not valid, or the code already has another status

@@ -237,7 +237,7 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         String method = target.isWatch() ? "GET" : "POST";
         return request.method().equals(method)
-                ? prepareEntityCall(call, caller, target, operation)
+                ? prepareEntityCall(call, caller, target, operation.forCaller(caller))
                 : refuseMethod(method);
     }
 
@@ -258,8 +258,7 @@ public final class ApiDispatcher implements AutoCloseable {
             throw ApiProblem.invalid(
                     target.type() + " stores nothing, so it cannot honor an " + Idempotency.KEY_HEADER);
         }
-        byte[] json =
-                target.isWatch() ? RequestParser.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
+        byte[] json = target.isWatch() ? operation.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
         JsonCost cost = JsonCost.of(json);
         resize(charge, json.length + cost.parsingBytes() + cost.decodedBytes());
         Request<E, Object> request = (Request<E, Object>) operation.json().readRequest(json);

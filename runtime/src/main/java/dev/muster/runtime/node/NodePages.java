@@ -7,6 +7,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
+import dev.muster.runtime.api.RejectionStatuses;
 import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
@@ -131,7 +132,8 @@ public final class NodePages {
     private synchronized Routes getOrCreateRoutes(Node node) {
         Routes built = routes;
         if (built == null) {
-            built = NodeRoutes.create(token, HttpMemory.of(node.system())).limitStreams(maxStreams);
+            built = NodeRoutes.create(token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()))
+                    .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
             new StandardRoutes(node).addTo(forOperators);
             applicationRoutes.accept(node, built);

@@ -14,12 +14,7 @@ final class ErrorResponses {
 
     private ErrorResponses() {}
 
-    /** Returns the response for what a handler has thrown. */
-    static WebResponse of(Throwable thrown, WebRequest request) {
-        return of(thrown, request, Map.of());
-    }
-
-    /** Like {@link #of(Throwable, WebRequest)}, with the statuses that the codes of rejections have in the API. */
+    /** Returns the response, with the statuses that the codes of rejections have in the API. */
     static WebResponse of(Throwable thrown, WebRequest request, Map<String, Integer> rejectionStatuses) {
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));

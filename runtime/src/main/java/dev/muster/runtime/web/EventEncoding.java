@@ -62,9 +62,14 @@ public final class EventEncoding {
     }
 
     private static String logAndDescribe(Throwable failure) {
-        if (failure instanceof RequestRejected) {
+        if (failure instanceof RequestRejected rejected) {
             LOG.info("Ended a stream of server-sent events because its query was rejected: [{}]", failure.getMessage());
-            return reasonJson("REJECTED");
+            return Json.writeObject(json -> {
+                json.writeStringField("reason", "REJECTED");
+                if (rejected.code().isPresent()) {
+                    json.writeStringField("code", rejected.code().get());
+                }
+            });
         }
         LOG.warn("Ended a stream of server-sent events because its source failed", failure);
         return reasonJson("ERROR");

@@ -12,6 +12,7 @@ public interface Handler {
      * @throws IllegalArgumentException if the request is invalid; the client gets status 400 with the exception's
      *     message
      * @throws dev.muster.sharding.Overloaded if an ask was refused; the client gets status 503 with {@code Retry-After}
+     * @throws dev.muster.sharding.RequestRejected if it has a code; the client gets that code and its status
      * @throws Exception on any other failure, which is logged; the client gets status 500 without the details. The same
      *     happens if the handler throws an {@link Error} or returns null.
      */

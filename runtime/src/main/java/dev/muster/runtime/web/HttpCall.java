@@ -168,7 +168,7 @@ final class HttpCall {
     private void sendFailure(Throwable thrown, WebRequest parsed) {
         WebResponse response;
         try {
-            response = ErrorResponses.of(thrown, parsed);
+            response = ErrorResponses.of(thrown, parsed, routes.rejectionStatuses());
         } catch (RuntimeException | StackOverflowError unprintable) { // The exception's own methods are user code.
             response = WebResponse.problem(500, "the request failed");
         }

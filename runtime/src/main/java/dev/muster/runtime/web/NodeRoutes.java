@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,8 @@ public final class NodeRoutes {
     private NodeRoutes() {}
 
     /** Returns an empty table whose {@linkplain Routes#withToken protected routes} require the token. */
-    public static Routes create(WebToken token, HttpMemory memory) {
-        return new Routes(token, memory);
+    public static Routes create(WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses) {
+        return new Routes(token, memory, rejectionStatuses);
     }
 
     /**

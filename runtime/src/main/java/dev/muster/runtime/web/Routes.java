@@ -38,6 +38,7 @@ public final class Routes {
     private final StreamLimit streamLimit;
     private final WebToken token;
     private final HttpMemory memory;
+    private final Map<String, Integer> rejectionStatuses;
     private final boolean needsToken;
     private final boolean isForOperators;
 
@@ -47,7 +48,11 @@ public final class Routes {
     }
 
     Routes(WebToken token, HttpMemory memory) {
-        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, false, false);
+        this(token, memory, Map.of());
+    }
+
+    Routes(WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses) {
+        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, rejectionStatuses, false, false);
     }
 
     private Routes(
@@ -56,6 +61,7 @@ public final class Routes {
             StreamLimit streamLimit,
             WebToken token,
             HttpMemory memory,
+            Map<String, Integer> rejectionStatuses,
             boolean needsToken,
             boolean isForOperators) {
         this.routes = routes;
@@ -63,6 +69,7 @@ public final class Routes {
         this.streamLimit = streamLimit;
         this.token = token;
         this.memory = memory;
+        this.rejectionStatuses = rejectionStatuses;
         this.needsToken = needsToken;
         this.isForOperators = isForOperators;
     }
@@ -73,15 +80,19 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(routes, streams, streamLimit, token, memory, true, isForOperators);
+        return new Routes(routes, streams, streamLimit, token, memory, rejectionStatuses, true, isForOperators);
     }
 
     Routes forOperators() {
-        return new Routes(routes, streams, streamLimit, token, memory, needsToken, true);
+        return new Routes(routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, true);
     }
 
     HttpMemory memory() {
         return memory;
+    }
+
+    Map<String, Integer> rejectionStatuses() {
+        return rejectionStatuses;
     }
 
     /** Returns the account for the bodies of a route's requests. */
