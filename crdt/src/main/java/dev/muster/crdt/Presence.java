@@ -1,5 +1,6 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
@@ -24,6 +25,16 @@ import java.util.function.Consumer;
  * being a member, so a crashed node leaves no stale sessions. Thread safe.
  */
 public interface Presence {
+    /**
+     * Checks the arguments of {@link #join(String, Map)} without starting a session, for callers that join later. The
+     * size limit reserves room for the session identity of any node, so about 63 KiB remain for the key and metadata.
+     *
+     * @throws IllegalArgumentException if a limit is exceeded, or the key is empty
+     */
+    static void requireValidSession(String key, Map<String, String> metadata) {
+        PresenceTopics.requireValidSession(key, metadata);
+    }
+
     /** Returns the name of the topic. */
     String topic();
 

@@ -1,7 +1,6 @@
 package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
-import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import java.util.Map;
@@ -101,7 +100,7 @@ public final class ServerSentEvents {
      */
     public static ServerSentEvents joining(Presence room, String key, Map<String, String> metadata) {
         Objects.requireNonNull(room, "the room must not be null");
-        PresenceTopics.requireValidSession(key, metadata);
+        Presence.requireValidSession(key, metadata);
         Map<String, String> copy = Map.copyOf(metadata);
         Flow.Publisher<Object> members = subscriber -> new PresenceSubscription(room, key, copy, subscriber).start();
         return of(members);
