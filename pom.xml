@@ -90,8 +90,8 @@
     <jazzer.version>0.30.0</jazzer.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.6.6</logback.version>
-    <!-- 4.1, like Spring Boot 3.5. Netty is not managed here, so that this build resolves it as an application does, the
-         Cassandra server keeps its own, and muster-bom does not downgrade the 4.2 of Spring Boot 4. -->
+    <!-- 4.1, like Spring Boot 3.5. Only the modules that use Netty import its BOM, so that the Cassandra server keeps its
+         own version, and muster-bom does not downgrade the 4.2 of Spring Boot 4. -->
     <netty.version>4.1.141.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>

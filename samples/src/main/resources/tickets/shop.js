@@ -1,5 +1,5 @@
 // The seat map. Buttons only send requests; seats and the order's status change when a watch reports it.
-import { watch } from "./watch.js";
+import { listen } from "./muster-events.js";
 
 const element = (id) => document.getElementById(id);
 const newId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
@@ -17,7 +17,10 @@ for (const row of "ABCD") {
 }
 const seats = [...element("seats").elements];
 
-watch("/concerts/jazz/seats", showSeats, () => (element("connection").textContent = "Reconnecting…"));
+listen("/concerts/jazz/seats", {
+  message: showSeats,
+  disconnected: () => (element("connection").textContent = "Reconnecting…"),
+});
 
 function showSeats(orderBySeat) {
   element("connection").textContent = "Live";
@@ -58,6 +61,6 @@ element("hold").onclick = () => {
   const order = newId();
   myOrders.push(order);
   stopWatchingOrder();
-  stopWatchingOrder = watch(`/orders/${order}/status`, showOrder);
+  stopWatchingOrder = listen(`/orders/${order}/status`, { message: showOrder });
   post(`/orders/${order}?customer=${customer}&concert=jazz&seats=${chosen}`);
 };

@@ -84,7 +84,8 @@ public final class TicketShop {
     static void registerRoutes(Node node, Routes routes) {
         routes.resource("/", "tickets/index.html");
         routes.resource("/favicon.svg", "demo/favicon.svg");
-        List.of("shop.css", "shop.js", "watch.js").forEach(file -> routes.resource("/" + file, "tickets/" + file));
+        routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
+        List.of("shop.css", "shop.js").forEach(file -> routes.resource("/" + file, "tickets/" + file));
         routes.events(
                 "/concerts/{id}/seats",
                 request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
