@@ -32,6 +32,17 @@ class KotlinEntitiesTest {
     }
 
     @Wire("Profile")
+    class Saving : DurableEntity<Saving, Saving.State>(State("", null)) {
+        data class State(val name: String, val note: String?)
+
+        data object Save : Request<Saving, Unit>
+
+        init {
+            on(Save::class.java) { save(State("ada", null)).thenReply { } }
+        }
+    }
+
+    @Wire("Profile")
     class AddsDefault : DurableEntity<AddsDefault, AddsDefault.State>(State("")) {
         data class State(val name: String, val note: String = "", val age: Int = 18)
     }
@@ -100,7 +111,9 @@ class KotlinEntitiesTest {
     @Tag("slow")
     @Tag("real-time")
     fun a_node_that_requires_a_property_missing_from_stored_data_does_not_start() {
-        Node.named("profiles").data(folder).entity(First::class.java, ::First).start().close()
+        Node.named("profiles").data(folder).entity(Saving::class.java, ::Saving).start().use { node ->
+            node.entity(Saving::class.java, "a").await(Saving.Save)
+        }
 
         val next = Node.named("profiles").data(folder).entity(AddsRequired::class.java, ::AddsRequired)
 

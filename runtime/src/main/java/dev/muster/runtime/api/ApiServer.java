@@ -52,7 +52,7 @@ public final class ApiServer implements HttpService, AutoCloseable {
                 limits.transferTimeout(),
                 limits.transferTimeout(),
                 limits.idleTimeout(),
-                /* sparesReaders= */ false);
+                /* acceptsBareLineFeeds= */ false);
         this.server = new HttpServer(settings, this, dispatcher.memory(), tls);
     }
 

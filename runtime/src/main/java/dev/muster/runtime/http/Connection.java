@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Serves the requests of one connection, one after the other. All methods but {@link #execute} run on its event loop.
+ * Serves the requests of one connection, one after the other. Its methods run on its event loop, unless noted.
  *
  * <pre>{@code
  * IDLE -> READING -> HANDLING -> WRITING -> IDLE
@@ -74,11 +74,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     /** Netty copies what it is given to direct memory, so a large body is written in parts. */
     private static final int SLICE_BYTES = 64 << 10;
 
-    /** The limit on connections bounds heads up to this size. The rest is charged to the memory budget. */
-    private static final int UNCHARGED_HEAD_BYTES = 32 << 10;
-
-    /** Parsed headers take several times the memory of their text. */
-    private static final int PARSED_BYTES_PER_HEAD_BYTE = 8;
+    /** The limit on connections bounds heads of up to this cost. The rest is charged to the memory budget. */
+    private static final int UNCHARGED_HEAD_COST = 12 << 10;
 
     enum State {
         IDLE,
@@ -110,9 +107,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean supportsChunks;
 
     /** Whether reading cannot reveal a disconnect, because the input has ended or a pipelined request is waiting. */
-    private boolean isInputHidden;
+    private volatile boolean isInputHidden;
 
-    private int headBytes;
     private RequestBodies.@Nullable Charge headCharge;
     private @Nullable RequestHead head;
     private @Nullable IncomingBody body;
@@ -127,7 +123,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.isOverLimit = isOverLimit;
         this.isLastRequest = isOverLimit;
         this.tls = engine == null ? null : new SslHandler(engine);
-        this.decoder = new RequestDecoder(this, server.settings().maxHeadBytes());
+        this.decoder = new RequestDecoder(this, server.settings());
     }
 
     void start() {
@@ -171,23 +167,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     void beginRequest() {
         isHead = false;
         isInputHidden = channel.isInputShutdown();
-        headBytes = 0;
         enter(State.READING);
     }
 
-    /** Called when the decoder has consumed bytes of a request, and holds others that it cannot decode yet. */
-    void onInput(int consumedBytes, int heldBytes) {
-        if (head != null) {
-            return;
-        }
-        headBytes += consumedBytes;
-        int excessBytes = headBytes + heldBytes - UNCHARGED_HEAD_BYTES;
-        if (excessBytes > 0) {
-            isLastRequest = true; // The decoder would keep the buffer that has grown.
+    /** Called when the request's head and trailers so far take {@code cost} bytes of memory. */
+    void onHeadGrown(long cost) {
+        if (cost > UNCHARGED_HEAD_COST) {
             if (headCharge == null) {
                 headCharge = server.memory().bodies().open(address);
             }
-            if (!headCharge.tryResize((long) PARSED_BYTES_PER_HEAD_BYTE * excessBytes)) {
+            isLastRequest |= cost > 4 * UNCHARGED_HEAD_COST; // The decoder would keep the buffer that has grown.
+            if (!headCharge.tryResize(cost - UNCHARGED_HEAD_COST)) {
                 refuse(Refusal.noMemory());
             }
         }
@@ -262,7 +252,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         server.service().serve(request, content, created);
     }
 
-    private void refuse(Refusal refusal) {
+    void refuse(Refusal refusal) {
         LOG.debug("Refused a request from [{}]: {}", channel.remoteAddress(), refusal.getMessage());
         Response response = server.service().refuse(refusal, head);
         releaseInput();
@@ -340,11 +330,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     /** A stream is the last response, so that a load balancer can choose another node when its client reconnects. */
     void startStream(Map<String, String> headers, Runnable onWritten) {
-        if (channel.isInputShutdown()) {
-            channel.close();
-            return;
-        }
         isLastRequest = true;
+        isInputHidden = channel.isInputShutdown();
         enter(State.STREAMING);
         resumeReading();
         HttpResponse message = createHead(HttpResponseStatus.OK.code(), headers);
@@ -363,17 +350,22 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** A client may close its output and still wait for the response, but not in the middle of a stream. */
+    /** A client may close its output and still wait for the response. */
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             isLastRequest = true;
-            if (state == State.HANDLING || state == State.WRITING) {
+            if (state == State.HANDLING || state == State.WRITING || state == State.STREAMING) {
                 onInputHidden();
             } else {
                 channel.close();
             }
         }
+    }
+
+    /** May be called from any thread. */
+    boolean isInputHidden() {
+        return isInputHidden;
     }
 
     void onInputHidden() {
@@ -505,6 +497,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         releaseInput();
         if (headCharge != null) {
             headCharge.close();
+            headCharge = null;
         }
         ConnectionResponder ended = responder;
         if (ended != null) {

@@ -3,6 +3,7 @@ package dev.muster.runtime.http;
 import dev.muster.runtime.memory.UnsentResponses;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Passes the response to one request from any thread to the event loop of its connection. */
@@ -17,19 +18,35 @@ final class ConnectionResponder implements Responder {
         this.server = server;
     }
 
-    /** Charges the body before it is queued, so that responses cannot pile up in front of the event loop. */
     @Override
     public void send(Response response) {
+        send(response, /* isAwaited= */ false);
+    }
+
+    /** Charges the body before it is queued, so that responses cannot pile up in front of the event loop. */
+    private void send(Response response, boolean isAwaited) {
         if (hasResponded.getAndSet(true) || ended.isDone()) {
             return;
         }
         UnsentResponses unsent = server.memory().unsent();
         Runnable drop = () -> execute(() -> connection.disconnect("its unread response takes memory that others need"));
-        UnsentResponses.Charge charge = server.settings().sparesReaders()
+        UnsentResponses.Charge charge = isAwaited
                 ? unsent.chargeSparingReader(response.body().length, drop)
                 : unsent.charge(null, response.body().length, drop);
         Object unused = ended.whenComplete((done, failure) -> charge.release());
         execute(() -> connection.respond(response, charge::onProgress));
+    }
+
+    @Override
+    public void sendAndWait(Response response) {
+        send(response, /* isAwaited= */ true);
+        try {
+            ended.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw new AssertionError("the end of a response never fails", e);
+        }
     }
 
     @Override
@@ -72,6 +89,11 @@ final class ConnectionResponder implements Responder {
         @Override
         public boolean isReady() {
             return isReady;
+        }
+
+        @Override
+        public boolean mayBeGone() {
+            return connection.isInputHidden();
         }
 
         @Override

@@ -25,5 +25,10 @@ public interface EventSink {
         return true;
     }
 
+    /** Returns whether the client has closed its output, or its whole connection. Any thread may call this. */
+    default boolean mayBeGone() {
+        return false;
+    }
+
     void end(Ending ending);
 }

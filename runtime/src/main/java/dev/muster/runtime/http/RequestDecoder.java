@@ -14,11 +14,25 @@ import java.util.List;
  * disconnect.
  */
 final class RequestDecoder extends HttpRequestDecoder {
+    /** A parsed header has its text in a buffer and in a string, and objects in two maps. */
+    private static final int COST_PER_BYTE = 2;
+
+    private static final int COST_PER_LINE = 256;
+
     private final Connection connection;
     private boolean isPaused;
 
-    RequestDecoder(Connection connection, int maxHeadBytes) {
-        super(new HttpDecoderConfig().setMaxInitialLineLength(maxHeadBytes).setMaxHeaderSize(maxHeadBytes));
+    /** The memory of the request's head, or 0 until that is complete. */
+    private long headCost;
+
+    /** The memory of the lines that have not yet become a message: a head, a chunk's size, or trailers. */
+    private long pendingCost;
+
+    RequestDecoder(Connection connection, ServerSettings settings) {
+        super(new HttpDecoderConfig()
+                .setMaxInitialLineLength(settings.maxHeadBytes())
+                .setMaxHeaderSize(settings.maxHeadBytes())
+                .setStrictLineParsing(!settings.acceptsBareLineFeeds()));
         this.connection = connection;
     }
 
@@ -31,7 +45,13 @@ final class RequestDecoder extends HttpRequestDecoder {
                     input.skipBytes(1); // Some clients end a body with a line break (RFC 9112, section 2.2).
                 } else {
                     connection.beginRequest();
-                    decodePart(context, input, output);
+                    headCost = 0;
+                    pendingCost = 0;
+                    if (first <= ' ') { // Lenient parsing would skip it, and wait for a request.
+                        connection.refuse(Refusal.malformed("The request is not valid HTTP/1.1."));
+                    } else {
+                        decodePart(context, input, output);
+                    }
                 }
             }
             case READING -> decodePart(context, input, output);
@@ -47,7 +67,18 @@ final class RequestDecoder extends HttpRequestDecoder {
     private void decodePart(ChannelHandlerContext context, ByteBuf input, List<Object> output) throws Exception {
         int start = input.readerIndex();
         super.decode(context, input, output);
-        connection.onInput(input.readerIndex() - start, output.isEmpty() ? input.readableBytes() : 0);
+        if (headCost > 0 && !output.isEmpty()) {
+            pendingCost = 0;
+            return;
+        }
+        for (int index = start; index < input.readerIndex(); index++) {
+            pendingCost += input.getByte(index) == '\n' ? COST_PER_LINE : COST_PER_BYTE;
+        }
+        connection.onHeadGrown(headCost + pendingCost + (output.isEmpty() ? input.readableBytes() : 0));
+        if (!output.isEmpty()) {
+            headCost = pendingCost;
+            pendingCost = 0;
+        }
     }
 
     @Override

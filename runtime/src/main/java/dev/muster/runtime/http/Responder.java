@@ -8,6 +8,14 @@ public interface Responder {
     void send(Response response);
 
     /**
+     * Sends a response of any size, and waits until it has ended or the thread is interrupted. The number of waiting
+     * threads bounds the memory of such responses, so a client that reads is not dropped to make room.
+     */
+    default void sendAndWait(Response response) {
+        send(response);
+    }
+
+    /**
      * Sends status 200 with headers, and returns the sink for a body of unknown length.
      *
      * @param onReady runs whenever the sink has become ready, and must not block

@@ -10,8 +10,7 @@ import java.util.function.LongSupplier;
  * @param requestTimeout how long a request may take to arrive, from its first byte
  * @param responseTimeout how long a client may take to read a response
  * @param idleTimeout how long a connection stays open between requests
- * @param sparesReaders whether a few responses may exceed the memory budget while their clients read, which a service
- *     needs if its responses have no size limit
+ * @param acceptsBareLineFeeds whether a line of the head may end without a carriage return, as in shell scripts
  */
 public record ServerSettings(
         LongSupplier maxConnections,
@@ -20,4 +19,4 @@ public record ServerSettings(
         Duration requestTimeout,
         Duration responseTimeout,
         Duration idleTimeout,
-        boolean sparesReaders) {}
+        boolean acceptsBareLineFeeds) {}

@@ -4,12 +4,13 @@ import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.Update;
+import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /** A feed whose publishers are {@linkplain GuardedPublisher guarded}. */
-public class GuardedFeed<T> implements Feed<T> {
+public class GuardedFeed<T> implements PositionedFeed<T> {
     private final SeedRun run;
     private final String source;
     private final Feed<T> target;
@@ -25,6 +26,11 @@ public class GuardedFeed<T> implements Feed<T> {
         this.run = run;
         this.source = source;
         this.target = target;
+    }
+
+    @Override
+    public @Nullable FeedPosition start() {
+        return start;
     }
 
     @Override

@@ -17,13 +17,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A response cannot be refused, because its request has already run. Room is made instead by disconnecting the
  * client that has not read for longest, so that clients which do not read cannot displace those that do. All HTTP clients
  * together are one holder of the budget, which leaves room for replies to other nodes. Beyond that share, a client has
- * one second to read. Beyond the ceiling, it has no time at all, unless it is one of a few {@linkplain
+ * one second to read. Beyond the ceiling, it has no time at all, unless it is one of the {@linkplain
  * #chargeSparingReader spared readers}.
  */
 public final class UnsentResponses {
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
     static final long MIN_CEILING_BYTES = 32 << 20;
-    static final int MAX_SPARED = 16;
 
     private final MemoryBudget budget;
     private final LongSupplier nanoClock;
@@ -33,8 +32,10 @@ public final class UnsentResponses {
     private final Set<Entry> waiting = new LinkedHashSet<>();
 
     private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
-    private int sparedCount;
     private volatile long waitingBytes;
+
+    /** The part of the waiting bytes that does not count toward the ceiling. */
+    private long sparedBytes;
 
     /** Includes responses whose server has not yet let go of a disconnected client. */
     private volatile long chargedBytes;
@@ -70,7 +71,10 @@ public final class UnsentResponses {
         return add(new Entry(address, bytes, disconnect, nanoClock.getAsLong()), false);
     }
 
-    /** Like {@link #charge}, but {@value #MAX_SPARED} such responses keep their grace period beyond the ceiling. */
+    /**
+     * Like {@link #charge}, for a response that one of a limited number of threads waits for. Those bound such
+     * responses, so the ceiling does not apply to them.
+     */
     public Charge chargeSparingReader(long bytes, Runnable disconnect) {
         if (bytes <= HttpMemory.FREE_BYTES) {
             return Charge.NONE;
@@ -102,8 +106,8 @@ public final class UnsentResponses {
     }
 
     private synchronized Entry add(Entry entry, boolean sparesReader) {
-        entry.isSpared = sparesReader && sparedCount < MAX_SPARED;
-        sparedCount += entry.isSpared ? 1 : 0;
+        entry.isSpared = sparesReader;
+        sparedBytes += sparesReader ? entry.bytes : 0;
         budget.charge(MemoryUse.UNSENT_REPLIES, entry.bytes);
         chargedBytes += entry.bytes;
         waitingBytes += entry.bytes;
@@ -134,13 +138,19 @@ public final class UnsentResponses {
             }
             long roomBytes = budget.room(MemoryUse.UNSENT_REPLIES) + chargedBytes - waitingBytes;
             boolean isStalled = nanoClock.getAsLong() - oldest.sinceNanos >= GRACE_NANOS;
-            if (waitingBytes <= ceilingBytes && (waitingBytes <= roomBytes || !isStalled)) {
+            if (waitingBytes - sparedBytes <= ceilingBytes && (waitingBytes <= roomBytes || !isStalled)) {
                 return;
             }
-            waiting.remove(oldest);
-            waitingBytes -= oldest.bytes;
+            stopWaitingFor(oldest);
             budget.recordRefusal(MemoryUse.UNSENT_REPLIES);
             oldest.disconnect.run();
+        }
+    }
+
+    private synchronized void stopWaitingFor(Entry entry) {
+        if (waiting.remove(entry)) {
+            waitingBytes -= entry.bytes;
+            sparedBytes -= entry.isSpared ? entry.bytes : 0;
         }
     }
 
@@ -149,12 +159,9 @@ public final class UnsentResponses {
             return;
         }
         entry.isReleased = true;
-        sparedCount -= entry.isSpared ? 1 : 0;
         budget.release(MemoryUse.UNSENT_REPLIES, entry.bytes);
         chargedBytes -= entry.bytes;
-        if (waiting.remove(entry)) {
-            waitingBytes -= entry.bytes;
-        }
+        stopWaitingFor(entry);
         if (entry.address != null) {
             countByAddress.computeIfPresent(entry.address, (address, count) -> count == 1 ? null : count - 1);
         }

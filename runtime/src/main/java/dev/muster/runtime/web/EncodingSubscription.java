@@ -39,8 +39,8 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
 
     private volatile Flow.@Nullable Subscription upstream;
 
-    /** The client's position, until a publisher that cannot resume by itself has passed it. */
-    private volatile @Nullable FeedPosition skipUpTo;
+    /** The client's position, until the first element of a publisher that could not start there. */
+    private volatile @Nullable FeedPosition lastSeen;
 
     private volatile boolean isAwaitingElement;
     private volatile boolean isUpstreamDone;
@@ -50,10 +50,10 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     EncodingSubscription(
             Flow.Subscriber<? super ServerSentEvent> subscriber,
             EventEncoding encoding,
-            @Nullable FeedPosition skipUpTo) {
+            @Nullable FeedPosition lastSeen) {
         this.encoding = encoding;
         this.subscriber = Objects.requireNonNull(subscriber, "the subscriber must not be null");
-        this.skipUpTo = skipUpTo;
+        this.lastSeen = lastSeen;
     }
 
     /** Returns a random time for a browser to wait before it reconnects. */
@@ -97,24 +97,19 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         signal();
     }
 
-    /** Skips the updates that the client has seen, and reports a gap if the publisher starts elsewhere. */
+    /** Reports a gap unless the first update continues where the client was. */
     private void enqueue(Object element) {
-        FeedPosition seen = skipUpTo;
-        if (seen != null && element instanceof Update<?> update) {
-            FeedPosition position = update.position();
-            boolean isSameEpoch = position.epoch() == seen.epoch();
-            boolean isFromNow = update instanceof Update.Started<?>
-                    || (update instanceof Update.Gap<?> gap && gap.reason() == Update.GapReason.UNKNOWN_POSITION);
-            if (isSameEpoch && !isFromNow && position.sequenceNr() <= seen.sequenceNr()) {
-                return;
-            }
-            if (!(update instanceof Update.Gap<?>) && !position.equals(seen) && (isFromNow || !isSameEpoch)) {
-                ready.add(encoding.encodeElement(new Update.Gap<>(
-                        seen, isSameEpoch ? Update.GapReason.UNKNOWN_POSITION : Update.GapReason.OWNER_CHANGED)));
-            }
+        FeedPosition seen = lastSeen;
+        if (seen != null && element instanceof Update<?> update && !continues(update, seen)) {
+            ready.add(encoding.encodeElement(new Update.Gap<>(seen, Update.GapReason.UNKNOWN_POSITION)));
         }
-        skipUpTo = null;
+        lastSeen = null;
         ready.add(encoding.encodeElement(element));
+    }
+
+    private static boolean continues(Update<?> update, FeedPosition seen) {
+        long expected = update instanceof Update.Item<?> ? seen.sequenceNr() + 1 : seen.sequenceNr();
+        return update instanceof Update.Gap<?> || update.position().equals(new FeedPosition(seen.epoch(), expected));
     }
 
     /** Pages close their stream on {@code failed}, so a temporary failure only ends it, and the browser reconnects. */

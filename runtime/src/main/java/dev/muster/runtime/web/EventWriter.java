@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -29,6 +30,9 @@ public final class EventWriter {
 
     /** The most that a stalled connection holds. The stall timeout applies to each slice, for clients on slow links. */
     private static final int SLICE_BYTES = 16 << 10;
+
+    /** How long a call to the source may keep its thread after the client has gone, before it is interrupted. */
+    private static final long MAX_CANCEL_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final EventWriters owner;
     private final EventSink sink;
@@ -93,9 +97,7 @@ public final class EventWriter {
 
     /** Ends the response without waiting for the client, and interrupts a source that blocks. */
     void abort() {
-        if (!isClosed) {
-            sourceCalls.interrupt(); // First, because it is not meant for the call that cancels.
-        }
+        sourceCalls.interrupt(); // First, because it is not meant for the call that then cancels.
         isAborted = true;
         drain();
     }
@@ -107,7 +109,14 @@ public final class EventWriter {
 
     /** A comment keeps proxies from closing an idle connection, and reveals a client that has gone. */
     void tick(long nowNanos, long keepAliveNanos) {
-        if (nowNanos - lastWriteNanos >= (isWaiting ? owner.stallTimeoutNanos() : keepAliveNanos)) {
+        long silentNanos = nowNanos - lastWriteNanos;
+        if (isClosed) {
+            if (silentNanos >= MAX_CANCEL_DELAY_NANOS) {
+                sourceCalls.interrupt();
+            }
+        } else if (isWaiting
+                ? silentNanos >= owner.stallTimeoutNanos()
+                : (silentNanos >= keepAliveNanos || sink.mayBeGone())) {
             isKeepAliveDue = true;
             drain();
         }
@@ -232,8 +241,8 @@ public final class EventWriter {
 
     private void close() {
         if (!isClosed) {
+            lastWriteNanos = System.nanoTime();
             isClosed = true;
-            owner.unregister(this);
             signalSource();
         }
     }
@@ -281,6 +290,7 @@ public final class EventWriter {
                     source.cancel();
                 }
             } finally {
+                owner.unregister(this);
                 canceled.complete(null);
             }
         } else if (events != null && !isStopping) {

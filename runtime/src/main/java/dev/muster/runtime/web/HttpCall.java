@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.http.Responder;
+import dev.muster.runtime.http.Response;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.RequestBodies;
 import java.nio.ByteBuffer;
@@ -11,6 +12,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Flow;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class HttpCall {
     /** The body as text, which takes up to two bytes for each of its own. */
     private static final int TEXT_BYTES_PER_BYTE = 2;
+
+    /** A handler keeps its thread while a larger response is sent, so that downloads cannot pile up in memory. */
+    private static final int MAX_UNAWAITED_BYTES = 128 << 10;
 
     static final WebResponse NO_ROOM_FOR_BODY =
             WebResponse.of(429, "application/problem+json", """
@@ -147,11 +152,14 @@ final class HttpCall {
     /** Runs the handler, which may block, and sends its response. */
     void respond() {
         WebRequest parsed = Objects.requireNonNull(request);
+        WebResponse response;
         try {
-            send(Objects.requireNonNull(route().handler().handle(parsed), "the handler returned null"));
+            response = Objects.requireNonNull(route().handler().handle(parsed), "the handler returned null");
         } catch (Throwable thrown) {
             sendFailure(thrown, parsed);
+            return;
         }
+        send(response, response.body().length > MAX_UNAWAITED_BYTES ? responder::sendAndWait : responder::send);
     }
 
     /** Runs the route, which may block. Returns null if the client has gone or has been refused. */
@@ -180,10 +188,14 @@ final class HttpCall {
     }
 
     void send(WebResponse response) {
+        send(response, responder::send);
+    }
+
+    private void send(WebResponse response, Consumer<Response> sender) {
         // A write from an interrupted thread would close the connection of another server.
         boolean wasInterrupted = Thread.interrupted();
         try {
-            responder.send(site.finish(response, head));
+            sender.accept(site.finish(response, head));
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();

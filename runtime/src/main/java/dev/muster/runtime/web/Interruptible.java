@@ -21,6 +21,10 @@ final class Interruptible {
         }
     }
 
+    synchronized boolean isRunning() {
+        return worker != null;
+    }
+
     /** Interrupts the task that is running, if any. */
     synchronized void interrupt() {
         if (worker != null) {

@@ -24,6 +24,7 @@ final class OpenStreams {
     private final StreamLimit limit;
     private final EventWriters writers;
     private final Executor afterTokenCheckInterval;
+    private final Executor afterGrace;
     private final Runnable onOpened;
 
     /** The calls whose route has not yet returned its events. */
@@ -33,6 +34,7 @@ final class OpenStreams {
         this.limit = routes.streamLimit();
         this.writers = new EventWriters(OpenStreams::keepAliveInterval, STALL_TIMEOUT, routes::memory, threads);
         this.afterTokenCheckInterval = threads.delayed(TOKEN_CHECK_INTERVAL, writers.pool());
+        this.afterGrace = threads.delayed(STALL_TIMEOUT);
         this.onOpened = onOpened;
     }
 
@@ -71,6 +73,9 @@ final class OpenStreams {
             }
         });
         return responder.ended().thenRun(() -> {
+            if (opener.isRunning()) {
+                afterGrace.execute(opener::interrupt);
+            }
             limit.release();
             if (isCallerBlocked) {
                 route.blockingCallers().release();

@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import dev.muster.crdt.Presence;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Flow;
@@ -59,8 +60,8 @@ public final class ServerSentEvents {
     /**
      * Returns the events for a watch, or for any other publisher of immutable values that Muster can encode. A client
      * that reconnects subscribes again, and so gets the current reply of a watch. The result of {@link Feed#after}
-     * continues where the client was instead. If another publisher passes on the updates of one feed, the client skips
-     * those that it has seen, and gets {@code gap} if that publisher starts from a later point.
+     * continues where the client was instead, but never before its own start. Any other publisher of updates cannot be
+     * positioned, so its client gets {@code gap} unless the first update directly follows the last one that it saw.
      */
     public static ServerSentEvents of(Flow.Publisher<?> watch) {
         return new ServerSentEvents(watch, watch instanceof Feed<?> feed ? feed : null);
@@ -128,10 +129,20 @@ public final class ServerSentEvents {
         } catch (IllegalArgumentException malformed) {
             return encode(resumable == null ? source : resumable.after(UNREACHED), null);
         }
-        return resumable == null ? encode(source, position) : encode(resumable.after(position), null);
+        return resumable != null && mayResumeFrom(resumable, position)
+                ? encode(resumable.after(position), null)
+                : encode(source, position);
     }
 
-    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, @Nullable FeedPosition skipUpTo) {
-        return subscriber -> new EncodingSubscription(subscriber, encoding, skipUpTo).start(values);
+    /** The client chooses its position, and must not be able to read what the route has excluded. */
+    private static boolean mayResumeFrom(Feed<?> feed, FeedPosition position) {
+        FeedPosition start = feed instanceof PositionedFeed<?> positioned ? positioned.start() : null;
+        return start == null
+                || start.equals(FeedPosition.START)
+                || (start.epoch() == position.epoch() && start.sequenceNr() <= position.sequenceNr());
+    }
+
+    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, @Nullable FeedPosition lastSeen) {
+        return subscriber -> new EncodingSubscription(subscriber, encoding, lastSeen).start(values);
     }
 }

@@ -84,7 +84,7 @@ public final class WebServer implements AutoCloseable {
                 REQUEST_TIMEOUT,
                 RESPONSE_TIMEOUT,
                 IDLE_TIMEOUT,
-                /* sparesReaders= */ true);
+                /* acceptsBareLineFeeds= */ true);
     }
 
     /** Returns the server's base URI, with the port that was actually bound. */

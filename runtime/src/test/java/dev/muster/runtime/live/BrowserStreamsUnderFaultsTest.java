@@ -120,20 +120,43 @@ class BrowserStreamsUnderFaultsTest {
 
     @Test
     @SuppressWarnings("UnnecessaryMethodReference") // It hides that the publisher is a feed.
-    void a_publisher_of_updates_that_is_no_feed_repeats_nothing_and_reports_what_it_misses() {
+    void a_publisher_of_updates_that_is_no_feed_reports_a_gap_unless_it_continues_where_the_client_was() {
         try (ApplicationKit app = ApplicationKit.of(application(), 1)) {
             Feed<Tally.Reached> feed = app.eventsOf(Tally.class, "t");
             Flow.Publisher<Update<Tally.Reached>> fromStart = feed.after(0)::subscribe;
+            Flow.Publisher<Update<Tally.Reached>> fromSecond = feed.after(1)::subscribe;
             Flow.Publisher<Update<Tally.Reached>> fromNow = feed::subscribe;
             app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
             app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
 
             Browser replaying = new Browser(ServerSentEvents.of(fromStart), "1");
+            Browser resumed = new Browser(ServerSentEvents.of(fromSecond), "1");
             Browser late = new Browser(ServerSentEvents.of(fromNow), "1");
             app.settle();
 
-            assertThat(replaying.close()).containsExactly("{\"total\":2}");
+            assertThat(replaying.close())
+                    .containsExactly("gap {\"reason\":\"UNKNOWN_POSITION\"}", "{\"total\":1}", "{\"total\":2}");
+            assertThat(resumed.close()).containsExactly("{\"total\":2}");
             assertThat(late.close()).containsExactly("gap {\"reason\":\"UNKNOWN_POSITION\"}", "started {}");
+        }
+    }
+
+    @Test
+    void a_client_cannot_resume_before_the_start_that_its_route_has_chosen() {
+        try (ApplicationKit app = ApplicationKit.of(application(), 1)) {
+            ServerSentEvents events =
+                    ServerSentEvents.of(app.eventsOf(Tally.class, "t").after(2));
+            for (int count = 0; count < 4; count++) {
+                app.await(app.entity(Tally.class, "t").ask(new Tally.Add(1)));
+            }
+
+            Browser early = new Browser(events, "0");
+            Browser later = new Browser(events, "3");
+            app.settle();
+
+            assertThat(early.close())
+                    .containsExactly("gap {\"reason\":\"UNKNOWN_POSITION\"}", "{\"total\":3}", "{\"total\":4}");
+            assertThat(later.close()).containsExactly("{\"total\":4}");
         }
     }
 

@@ -53,13 +53,13 @@ class UnsentResponsesTest {
     }
 
     @Test
-    void only_a_few_readers_are_spared_beyond_the_ceiling() {
-        for (int index = 0; index <= UnsentResponses.MAX_SPARED; index++) {
-            String client = "client " + index;
-            unsent.chargeSparingReader(40 * MIB, () -> disconnected.add(client));
-        }
+    void spared_readers_do_not_push_other_responses_over_the_ceiling() {
+        unsent.chargeSparingReader(40 * MIB, () -> disconnected.add("reader"));
 
-        assertThat(disconnected).containsExactly("client " + UnsentResponses.MAX_SPARED);
+        charge("first", 1);
+        charge("second", 1);
+
+        assertThat(disconnected).isEmpty();
     }
 
     @Test

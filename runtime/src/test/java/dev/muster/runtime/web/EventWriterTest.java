@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Flow;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -165,6 +166,24 @@ class EventWriterTest {
         writers.abort();
 
         await().until(() -> interrupted.getCount() == 0);
+    }
+
+    @Test
+    void a_source_that_blocks_is_interrupted_and_canceled_after_its_client_has_gone() {
+        CountDownLatch blocked = new CountDownLatch(1);
+        Peer peer = new Peer();
+        peer.writer.start(subscriber -> {
+            subscriber.onSubscribe(peer);
+            blocked.countDown();
+            while (!Thread.currentThread().isInterrupted()) {
+                LockSupport.park();
+            }
+        });
+        await().until(() -> blocked.getCount() == 0);
+
+        peer.writer.onDisconnected();
+
+        peer.awaitCalls("cancel");
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -21,6 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FloodedRoutesTest {
     private static final String LARGE = "x".repeat(60_000);
@@ -67,6 +70,19 @@ class FloodedRoutesTest {
             assertThat(post("/operator", LARGE).join().statusCode()).isEqualTo(204);
         }
         assertThat(post("/echo", LARGE).join().body()).isEqualTo(LARGE);
+        await().until(() -> budget.usedBytes() == 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "Transfer-Encoding: chunked\r\n\r\n0\r\n"})
+    void many_short_headers_or_trailers_are_charged_until_their_connection_closes(String before) throws IOException {
+        String request = "POST /echo HTTP/1.1\r\nHost: localhost\r\n" + before + "a:b\r\n".repeat(1000);
+        try (Socket socket =
+                new Socket(server.address().getHost(), server.address().getPort())) {
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+
+            await().until(() -> budget.usedBytes() > 200_000);
+        }
         await().until(() -> budget.usedBytes() == 0);
     }
 

@@ -71,6 +71,15 @@ class ServerSentEventsTest {
     }
 
     @Test
+    void a_float_is_a_number() {
+        Client client = new Client(ServerSentEvents.of(source).open(null), 10);
+
+        source.submit(new Page<>(List.of(21.5f)));
+
+        assertThat(client.data()).containsExactly("{\"items\":[21.5]}");
+    }
+
+    @Test
     void numbers_stay_numbers_and_a_time_has_its_seconds() {
         Client client = new Client(ServerSentEvents.of(source).open(null), 10);
 

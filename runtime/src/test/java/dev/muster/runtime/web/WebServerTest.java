@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.http.ServerSettings;
+import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -18,10 +20,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
@@ -37,6 +41,7 @@ class WebServerTest {
     /** A response size, in bytes, that exceeds the socket buffers of a connection. */
     private static final int LARGE = 32 << 20;
 
+    private static final byte[] FILE = new byte[8 << 20];
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final HttpClient client =
@@ -48,7 +53,7 @@ class WebServerTest {
 
     @BeforeEach
     void start() throws IOException {
-        routes = new Routes()
+        routes = new Routes(WebToken.NONE, HttpMemory.chargingTo(new MemoryBudget(16 << 20)))
                 .get(
                         "/hello",
                         request -> WebResponse.text(
@@ -64,6 +69,7 @@ class WebServerTest {
                     return WebResponse.text("at last");
                 })
                 .get("/large", request -> WebResponse.text("x".repeat(LARGE)))
+                .get("/file", request -> new WebResponse(200, "text/plain", FILE, Map.of()))
                 .get("/error", request -> {
                     throw new NoClassDefFoundError("secret detail");
                 })
@@ -414,6 +420,43 @@ class WebServerTest {
     @Test
     void a_large_response_arrives_whole() throws Exception {
         assertThat(get("/large").body().length()).isEqualTo(LARGE);
+    }
+
+    @Test
+    @Tag("slow")
+    void downloads_wait_for_a_handler_thread_instead_of_being_dropped() {
+        HttpRequest request =
+                HttpRequest.newBuilder(server.address().resolve("/file")).build();
+
+        List<CompletableFuture<HttpResponse<Void>>> answers = Stream.generate(
+                        () -> client.sendAsync(request, HttpResponse.BodyHandlers.discarding()))
+                .limit(24)
+                .toList();
+
+        assertThat(answers).extracting(answer -> answer.join().statusCode()).containsOnly(200);
+    }
+
+    @Test
+    void a_line_of_the_head_may_end_in_a_bare_line_feed_but_the_size_of_a_chunk_may_not() throws Exception {
+        String chunked =
+                "POST /echo HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n";
+
+        assertThat(raw("GET /live HTTP/1.0\r\n\n")).endsWith("live");
+        assertThat(raw(chunked + "2\n{}\r\n0\r\n\r\n")).startsWith("HTTP/1.1 400");
+    }
+
+    @Test
+    void a_client_that_closes_its_output_gets_its_stream() throws Exception {
+        try (Socket socket = connect()) {
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            send(socket, "GET /events HTTP/1.0\r\nHost: localhost\r\n\r\n");
+            socket.shutdownOutput();
+
+            assertThat(socket.getInputStream().readNBytes(700))
+                    .asString()
+                    .hasSize(700)
+                    .contains("event: snapshot");
+        }
     }
 
     @ParameterizedTest

@@ -75,8 +75,8 @@ public final class JsonEncoder {
         try (JsonGenerator json = new ExactNumberGenerator(FACTORY.createGenerator(bytes))) {
             Mappers.of(codec.type())
                     .withModule(omitsNulls ? DECLARED_WITHOUT_NULLS : DECLARED)
-                    .writerFor(codec.type())
-                    .writeValue(json, value);
+                    .writerFor(GenericRoot.declaredType(codec.type()))
+                    .writeValue(json, GenericRoot.wrap(codec.type(), value));
         } catch (IOException e) {
             throw new UnserializableMessage("failed to write a value as JSON: " + e.getMessage(), e);
         }
@@ -92,6 +92,7 @@ public final class JsonEncoder {
     private static Optional<Class<?>> findSealedParent(Class<?> type) {
         return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .filter(WireNames::isSealedHierarchy)
+                .filter(parent -> !parent.getName().startsWith("java.")) // A Float is a sealed ConstantDesc.
                 .findFirst();
     }
 

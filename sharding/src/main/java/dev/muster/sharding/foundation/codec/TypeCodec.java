@@ -109,7 +109,7 @@ public final class TypeCodec {
 
     private Cbor encode(@Nullable Object value, int maxUnverifiedBytes) {
         try {
-            byte[] bytes = writer().writeValueAsBytes(value);
+            byte[] bytes = writer().writeValueAsBytes(GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
                 throw new UnserializableMessage(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
@@ -207,7 +207,7 @@ public final class TypeCodec {
     private ObjectWriter writer() {
         ObjectWriter cached = writer;
         if (cached == null) {
-            cached = Mappers.of(type).wire().writerFor(type);
+            cached = Mappers.of(type).wire().writerFor(GenericRoot.declaredType(type));
             writer = cached;
         }
         return cached;

@@ -52,13 +52,12 @@ public final class Feeds {
                 null);
     }
 
-    /** A feed that starts from now if {@code start} is null. It stays a feed after a position, so that it can be resumed. */
     private record Sequence<T>(
             PollTarget target,
             Subscriptions.Source source,
             BiFunction<FeedPosition, EncodedValue, Update<T>> decoder,
             @Nullable FeedPosition start)
-            implements Feed<T> {
+            implements PositionedFeed<T> {
         @Override
         public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {
             target.subscriptions()

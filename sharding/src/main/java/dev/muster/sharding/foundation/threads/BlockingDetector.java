@@ -126,6 +126,10 @@ final class BlockingDetector {
         return blocked;
     }
 
+    static boolean isWaitingInTask(ThreadProgress thread) {
+        return ThreadProgress.isRunning(thread.taskCounter()) && activityOf(thread.thread) == Activity.WAITING;
+    }
+
     private void accumulateAndReport(
             InputSample inputSample, ThreadProgress thread, Activity activity, long intervalNanos) {
         inputSample.elapsedNanos += intervalNanos;

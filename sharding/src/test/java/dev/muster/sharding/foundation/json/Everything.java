@@ -49,6 +49,7 @@ final class Everything extends Entity<Everything> {
             OfShapes.class,
             OfMaybeShape.class,
             OfResult.class,
+            OfShapeResult.class,
             OfTree.class,
             OfLong.class,
             OfId.class);
@@ -70,6 +71,8 @@ final class Everything extends Entity<Everything> {
     record OfShapes(List<Shape> value) implements Request<Everything, List<Shape>> {}
 
     record OfMaybeShape(Optional<Shape> value) implements Request<Everything, Optional<Shape>> {}
+
+    record OfShapeResult(Result<Shape> value) implements Request<Everything, Result<Shape>> {}
 
     record OfResult(Result<Box<UUID>> value) implements Request<Everything, Result<Box<UUID>>> {}
 
