@@ -105,7 +105,7 @@ final class ConnectionResponder implements Responder {
         @Override
         public void run() {
             isReady = true;
-            onReady.run();
+            connection.execute(onReady); // Behind the writes to other clients, which asking for more would delay.
         }
 
         @Override

@@ -25,17 +25,17 @@ final class OpenStreams {
     private final EventWriters writers;
     private final Executor afterTokenCheckInterval;
     private final Executor afterGrace;
-    private final Runnable onOpened;
+    private final Runnable onSnapshotsOpened;
 
     /** The calls whose route has not yet returned its events. */
     private final Map<HttpCall, Interruptible> opening = new ConcurrentHashMap<>();
 
-    OpenStreams(Routes routes, NodeThreads threads, Runnable onOpened) {
+    OpenStreams(Routes routes, NodeThreads threads, Runnable onSnapshotsOpened) {
         this.limit = routes.streamLimit();
         this.writers = new EventWriters(OpenStreams::keepAliveInterval, STALL_TIMEOUT, routes::memory, threads);
         this.afterTokenCheckInterval = threads.delayed(TOKEN_CHECK_INTERVAL, writers.pool());
         this.afterGrace = threads.delayed(STALL_TIMEOUT);
-        this.onOpened = onOpened;
+        this.onSnapshotsOpened = onSnapshotsOpened;
     }
 
     /**
@@ -97,7 +97,7 @@ final class OpenStreams {
     private WebResponse refusal(StreamRoute route) {
         boolean isClosed = writers.isStopped();
         String reason = isClosed ? "this node is closing" : "this node has reached its limit of open event streams";
-        return isClosed || route.refusesWithRetry()
+        return isClosed || route.isSnapshot()
                 ? new WebResponse(200, RetryStream.MEDIA_TYPE, RetryStream.body(reason), Map.of())
                 : WebResponse.problem(503, reason).with("Retry-After", "5");
     }
@@ -113,7 +113,9 @@ final class OpenStreams {
         if (isAuthorized != null) {
             stopWhenUnauthorized(writer, isAuthorized);
         }
-        onOpened.run();
+        if (route.isSnapshot()) {
+            onSnapshotsOpened.run();
+        }
     }
 
     /** Replacing the token also ends open streams. */
