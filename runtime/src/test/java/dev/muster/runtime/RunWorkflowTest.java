@@ -10,20 +10,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Outcome;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowAction;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.WorkflowStep;
 import dev.muster.sharding.spi.WaitingReplies;
+import java.net.ConnectException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -52,7 +59,7 @@ class RunWorkflowTest {
 
         Lot() {
             super(0);
-            on(Offer.class, offer -> reject("too-low", "no"));
+            on(Offer.class, offer -> rejectWithCode("too-low", "no"));
         }
     }
 
@@ -74,9 +81,11 @@ class RunWorkflowTest {
             return switch (plan.action()) {
                 case "ask" -> ask(Lot.class, "lot", new Lot.Offer());
                 case "call" -> call(key -> failedFuture(RequestRejected.withCode("declined", "no")));
-                case "refuse" -> refuse("closed", "no");
+                case "refuse" -> refuseWithCode("closed", "no");
                 case "plain" -> refuse("no");
                 case "child" -> child(Bid.class, Plan.of("ask"));
+                case "child-fails" -> child(Leak.class, Plan.of("call"));
+                case "child-refuses" -> child(Bid.class, Plan.of("plain"));
                 case "stuck" -> throw new IllegalStateException("broken");
                 default -> pause(ofSeconds(20));
             };
@@ -86,12 +95,36 @@ class RunWorkflowTest {
     /** Ends in the write that starts it. */
     private static final class Check extends Workflow<Check, Plan> {
         Check() {
-            step("first", plan -> plan.action().equals("detour") ? refuse("first", "no") : nothing())
+            step("first", plan -> plan.action().equals("detour") ? refuseWithCode("first", "no") : nothing())
                     .onRefused("second");
             step("second", plan -> plan.action().equals("pass") ? nothing() : refuse("no"));
         }
     }
 
+    private static final class Leak extends Workflow<Leak, Plan> {
+        Leak() {
+            step("connect", plan -> call(key -> failedFuture(new ConnectException("secret"))))
+                    .retry(1, ofSeconds(1))
+                    .noEffectOn(ConnectException.class);
+        }
+    }
+
+    private static final class Order extends Workflow<Order, Plan> {
+        Order() {
+            step("bid", plan -> ask(Bid.class, id(), Bid.run(plan)));
+        }
+    }
+
+    private static final class Poll extends Workflow<Poll, Integer> {
+        record Vote() implements Request<Poll, Void> {}
+
+        Poll() {
+            waitFor("vote", Vote.class).keep((left, vote) -> left - 1);
+            choose("more", left -> left > 0 ? "vote" : WorkflowStep.END, "vote", WorkflowStep.END);
+        }
+    }
+
+    private static final String UNDONE_TEXT = "The workflow did not complete, and has been undone.";
     private static final Plan PAID = new Plan("pause", List.of("paid"));
 
     private final Set<String> charges = new HashSet<>();
@@ -102,6 +135,9 @@ class RunWorkflowTest {
         return Node.named("bids")
                 .entity(Bid.class, () -> new Bid(charges))
                 .entity(Check.class, Check::new)
+                .entity(Leak.class, Leak::new)
+                .entity(Order.class, Order::new)
+                .entity(Poll.class, Poll::new)
                 .entity(Lot.class, Lot::new);
     }
 
@@ -237,7 +273,7 @@ class RunWorkflowTest {
 
         assertThatThrownBy(() -> await(outcome))
                 .isInstanceOf(RequestRejected.class)
-                .hasMessage("given up");
+                .hasMessage(UNDONE_TEXT);
     }
 
     @Test
@@ -306,5 +342,152 @@ class RunWorkflowTest {
         }
 
         assertThat(await(patient)).isEqualTo(PAID);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,0", "false,1", "false,2", "true,0", "true,1", "true,2"})
+    void a_run_from_an_outbox_is_not_repeated_after_an_erasure(boolean joins, long seed) {
+        try (ApplicationKit shop = ApplicationKit.of(node(charges), seed)) {
+            EntityRef<Bid> awaited = shop.entity(Bid.class, "1");
+            if (joins) {
+                var unused = awaited.ask(Bid.run(Plan.of("pause")), ofSeconds(1));
+                shop.advance(ofSeconds(2));
+            }
+            shop.entity(Order.class, "1").await(Order.start(Plan.of("pause")));
+            shop.advance(ofSeconds(joins ? 17 : 19));
+
+            shop.restart();
+            shop.await(awaited.ask(Bid.end(), ofMinutes(1)));
+            shop.await(awaited.ask(Bid.forget(), ofMinutes(1)));
+            shop.advance(ofMinutes(2));
+
+            assertThat(charges).hasSize(1);
+            assertThat(shop.entity(Order.class, "1").await(Order.status()).phase())
+                    .isEqualTo(Phase.DONE);
+            assertThat(shop.ids(Bid.class)).isEmpty();
+        }
+    }
+
+    @Test
+    void the_exception_of_a_step_or_of_a_child_does_not_reach_the_caller() {
+        assertThatThrownBy(() -> await(app.entity(Leak.class, "a").ask(Leak.run(Plan.of("call")), ofMinutes(1))))
+                .hasMessage(UNDONE_TEXT);
+        assertThatThrownBy(() -> await(run("child-fails", false, ofMinutes(1)))).hasMessage(UNDONE_TEXT);
+        assertThat(bid.await(Bid.status()).reason()).contains("secret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "child-refuses"})
+    void a_refusal_without_a_code_reaches_the_caller(String action) {
+        assertThatThrownBy(() -> await(run(action, false, ofMinutes(1)))).hasMessage("no");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_undone_run_has_been_applied(boolean hasKey) {
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> await(run("ask", hasKey, ofMinutes(1))))
+                    .isInstanceOfSatisfying(
+                            RequestRejected.class,
+                            rejected -> assertThat(rejected.outcome()).isEqualTo(RequestOutcome.APPLIED));
+            app.restart();
+        }
+    }
+
+    @Test
+    void a_run_joins_although_its_key_is_older_than_a_discarded_reply() {
+        EntityRef<Poll> poll = app.entity(Poll.class, "1");
+        Instant firstTried = app.now();
+        poll.await(Poll.start(300));
+        for (int vote = 0; vote < 300; vote++) {
+            app.advance(ofSeconds(1));
+            poll.once("vote-" + vote).await(new Poll.Vote());
+        }
+
+        assertThat(poll.once("run", firstTried).await(Poll.run(300))).isZero();
+    }
+
+    @Wire("Trip")
+    private static final class BriefTrip extends Workflow<BriefTrip, OldTrip.Plan> {
+        BriefTrip() {
+            forgetAfter(Duration.ZERO);
+            step("travel", plan -> pause(ofMinutes(10)));
+        }
+    }
+
+    @Test
+    void a_joined_workflow_is_kept_for_retries_if_a_later_release_erases_it() {
+        try (ApplicationKit trips = ApplicationKit.of(Node.named("trips").entity(OldTrip.class, OldTrip::new), 1)) {
+            OldTrip.Plan plan = new OldTrip.Plan("rome");
+            trips.entity(OldTrip.class, "1").await(OldTrip.start(plan));
+            var unused = trips.entity(OldTrip.class, "1").ask(OldTrip.run(plan), ofSeconds(1));
+            trips.advance(ofSeconds(5));
+
+            trips.switchTo(Node.named("trips").entity(BriefTrip.class, BriefTrip::new));
+            trips.advance(ofMinutes(30));
+
+            assertThat(trips.entity(BriefTrip.class, "1")
+                            .await(BriefTrip.status())
+                            .phase())
+                    .isEqualTo(Phase.DONE);
+        }
+    }
+
+    @Test
+    void a_run_with_a_key_cannot_wait_longer_than_the_workflow_is_kept() {
+        assertThatThrownBy(() -> run("pause", true, ofHours(2))).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void a_wait_in_the_entity_kit_ends_as_unknown() {
+        EntityKit<Check> kit = EntityKit.of(Check::new, "1");
+        Outcome<WorkflowStatus> end = kit.ask(Check.end());
+
+        kit.advance(ofMinutes(1));
+
+        assertThat(end.rejectionCode()).contains("unknown-workflow");
+    }
+
+    private static final class Pair extends Workflow<Pair, String> {
+        Pair(CompletableFuture<Void> service) {
+            parallel("both", rejectedBranch("a", service), rejectedBranch("b", service));
+        }
+
+        private WorkflowStep<String, ?> rejectedBranch(String name, CompletableFuture<Void> service) {
+            return branch(
+                    name,
+                    plan -> call(
+                            key -> service.thenCompose(done -> failedFuture(RequestRejected.withCode(name, name)))));
+        }
+    }
+
+    @Test
+    void the_code_and_the_reason_come_from_the_same_branch() {
+        CompletableFuture<Void> service = new CompletableFuture<>();
+        EntityKit<Pair> kit = EntityKit.of(() -> new Pair(service), "1");
+        Outcome<String> outcome = kit.ask(Pair.run("plan"));
+
+        service.complete(null);
+        kit.advance(ofSeconds(1));
+
+        String code = outcome.rejectionCode().orElseThrow();
+        assertThat(outcome.rejection()).contains("[both/" + code + "] " + code);
+    }
+
+    private static final class Helpers extends Workflow<Helpers, String> {
+        Helpers() {
+            step("refuse", item -> refuse("%s is sold out", item));
+        }
+
+        @SuppressWarnings("AnnotateFormatMethod") // As an application would write it.
+        private WorkflowAction<Void> refuse(String format, Object... values) {
+            return refuse(format.formatted(values));
+        }
+    }
+
+    @Test
+    void an_applications_own_overload_of_refuse_is_still_chosen() {
+        assertThat(EntityKit.of(Helpers::new, "1").ask(Helpers.run("milk")).rejection())
+                .contains("milk is sold out");
     }
 }

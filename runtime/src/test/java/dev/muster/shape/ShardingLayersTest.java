@@ -46,6 +46,7 @@ class ShardingLayersTest {
             cluster.release:         foundation.* core.journal core.storage workflow
             cluster.placement:       foundation.* cluster.release
             cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
+            cluster.routing:         spi.WorkflowStart
             bridge:                  foundation.* spi core.* workflow.* cluster.*
             bridge.startup:          foundation.* core.* workflow.* cluster.* bridge
             testkit.simulation:      foundation.* core.* workflow.* cluster.routing bridge
@@ -74,6 +75,7 @@ class ShardingLayersTest {
             runtime.store:          core.journal
             runtime.web:            foundation.json.FailureProblem
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
+            client:                 spi.WorkflowRuntime
             micrometer:             foundation.observation
             spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
             spring:                 foundation.json.FailureProblem

@@ -101,7 +101,7 @@ public abstract class Entity<E extends Entity<E>> {
      */
     protected final <Q extends Request<?, ?>> void onRejected(
             Class<Q> messageType, BiFunction<? super Q, String, Effect<Void>> handler) {
-        onRejection(
+        onRejectedWithCode(
                 messageType, (message, rejection) -> handler.apply(message, String.valueOf(rejection.getMessage())));
     }
 
@@ -115,7 +115,7 @@ public abstract class Entity<E extends Entity<E>> {
      */
     // The runtime calls the handler only with messages of the class that it was registered for.
     @SuppressWarnings("unchecked")
-    protected final <Q extends Request<?, ?>> void onRejection(
+    protected final <Q extends Request<?, ?>> void onRejectedWithCode(
             Class<Q> messageType, BiFunction<? super Q, RequestRejected, Effect<Void>> handler) {
         runtime.addRejectionHandler(messageType, (message, rejection) -> handler.apply((Q) message, rejection));
     }
@@ -190,7 +190,7 @@ public abstract class Entity<E extends Entity<E>> {
      * the code, so the reason can be reworded, and the HTTP API can map the code to a status.
      *
      * <pre>{@code
-     * on(Get.class, get -> state().exists() ? reply(state()) : reject("not-found", "There is no such order."));
+     * on(Get.class, get -> state().exists() ? reply(state()) : rejectWithCode("not-found", "There is no such order."));
      * }</pre>
      *
      * @param code the value of {@link RequestRejected#code()}: 1 to 64 ASCII letters, digits, dots, hyphens or
@@ -198,7 +198,7 @@ public abstract class Entity<E extends Entity<E>> {
      * @param reason the message of the {@link RequestRejected} that the caller gets
      * @throws IllegalArgumentException if the code has another form
      */
-    protected final <R> Effect<R> reject(String code, String reason) {
+    protected final <R> Effect<R> rejectWithCode(String code, String reason) {
         return new Effect.Reject<>(reason, RejectionCodes.requireValid(code));
     }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
  * and its wording may change.
  *
  * <ul>
- *   <li>{@link RequestRejected}: no effect. The handler rejected the request.
+ *   <li>{@link RequestRejected}: no effect, unless the request ran a workflow that was undone.
  *   <li>{@link Overloaded}: no effect, unless the handler had deferred its reply. A queue was full.
  *   <li>{@link NotOwner}: no effect, unless the handler had deferred its reply. No node could run the request.
  *   <li>{@link RequestForgotten}: no effect now, but an earlier request with the same idempotency key may have run.

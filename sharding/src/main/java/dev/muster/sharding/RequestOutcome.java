@@ -13,6 +13,6 @@ public enum RequestOutcome {
      * {@linkplain EntityRef#once(String) idempotency key}.
      */
     UNKNOWN,
-    /** The request has taken effect, and only its reply could not be delivered. */
+    /** The request has taken effect. Either its reply could not be delivered, or it ran a workflow that was undone. */
     APPLIED
 }

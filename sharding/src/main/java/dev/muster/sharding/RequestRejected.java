@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.sharding.spi.RejectionCodes;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Indicates that the entity's handler rejected the request with {@link Entity#reject(String)}. The state is unchanged, and
  * {@link #getMessage()} returns the reason that the handler gave. If the handler also gave a {@link #code()}, callers
  * can use it to distinguish rejections without examining the text.
+ *
+ * <p>{@link Workflow#run} fails with this exception and the outcome {@link RequestOutcome#APPLIED} if the workflow has been
+ * undone. A step without a compensation then stays in effect.
  *
  * <p>A workflow's {@linkplain Workflow#call call} to an external service fails with this exception to signal that the
  * service rejected it and did nothing.
@@ -52,12 +56,20 @@ public final class RequestRejected extends EntityException {
      * @throws IllegalArgumentException if the code has another form
      */
     public static RequestRejected withCode(String code, String message) {
+        return withCode(code, message, RequestOutcome.NOT_APPLIED);
+    }
+
+    /** Like {@link #withCode(String, String)}, with another outcome, such as that of an undone {@link Workflow#run}. */
+    public static RequestRejected withCode(String code, String message, RequestOutcome outcome) {
         return new RequestRejected(
-                FailureReason.REJECTED, RequestOutcome.NOT_APPLIED, message, RejectionCodes.requireValid(code));
+                FailureReason.REJECTED,
+                Objects.requireNonNull(outcome, "outcome"),
+                message,
+                RejectionCodes.requireValid(code));
     }
 
     /**
-     * Returns the code that the handler passed to {@link Entity#reject(String, String)}. It is empty if the handler gave
+     * Returns the code that the handler passed to {@link Entity#rejectWithCode(String, String)}. It is empty if the handler gave
      * none, or if the rejection has passed through a node that runs a release of Muster without codes.
      */
     public Optional<String> code() {

@@ -57,10 +57,10 @@ public final class Waiting<R> {
     /**
      * Rejects all waiting requests as {@link #rejectAll(String)} does, with a code.
      *
-     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#reject(String, String)}
+     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#rejectWithCode(String, String)}
      * @throws IllegalArgumentException if the code is not valid
      */
-    public void rejectAll(String code, String reason) {
+    public void rejectAllWithCode(String code, String reason) {
         replies.rejectAll(RejectionCodes.requireValid(code), reason);
     }
 

@@ -65,7 +65,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /** The name {@code Workflow.Run} belongs to the stored state. */
     @Wire("Workflow.RunToEnd")
-    record Run<W extends Workflow<W, P>, P>(P plan) implements Request<W, P>, WorkflowStart<P> {}
+    record Run<W extends Workflow<W, P>, P>(P plan) implements Request<W, P>, WorkflowStart<P> {
+        @Override
+        public boolean waitsForEnd() {
+            return true;
+        }
+    }
 
     @Wire("Workflow.GetStatus")
     record GetStatus<W extends Workflow<W, P>, P>() implements Request<W, WorkflowStatus> {}
@@ -208,15 +213,16 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /**
      * Returns a request that starts a workflow and waits for its outcome. If the workflow ends {@code DONE}, the reply
-     * is its final plan. If it ends {@code UNDONE}, the request fails with a {@link RequestRejected} that has the
-     * workflow's reason, and the {@linkplain RequestRejected#code() code} of the step's rejection or else
-     * {@code workflow-undone}.
+     * is its final plan. If it ends {@code UNDONE}, the request fails with a {@link RequestRejected} whose outcome is
+     * {@link RequestOutcome#APPLIED}, because steps may have run. If a step was rejected, it has that rejection's reason
+     * and {@linkplain RequestRejected#code() code}. Otherwise it has a fixed text, and {@link #status} has the cause.
+     * The default code is {@code workflow-undone}.
      *
      * <pre>{@code
      * CompletionStage<Transfer.Plan> done = node.entity(Transfer.class, "17").ask(Transfer.run(plan), timeout);
      * }</pre>
      *
-     * <p>The ask's timeout ends only the wait, also for a workflow that is stuck. Send the request again to keep
+     * <p>The ask's timeout ends only the wait, also for a workflow that is stuck, and is at most one hour. Send the request again to keep
      * waiting, with or without an idempotency key: if the workflow was started with an equal plan, the request joins
      * that run, whatever the steps have added to the plan since. A different plan is rejected with the code
      * {@code plan-mismatch}.
@@ -703,11 +709,10 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Like {@link #refuse(String)}, with a code. If the workflow is undone for it, {@link #run} fails with that code.
      *
-     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#reject(String, String)}
+     * @param code the value of {@link RequestRejected#code()}; see {@link Entity#rejectWithCode(String, String)}
      * @throws IllegalArgumentException if the code is not valid
      */
-    // Not final, because an existing subclass may already declare this method.
-    protected <R> WorkflowAction<R> refuse(String code, String reason) {
+    protected final <R> WorkflowAction<R> refuseWithCode(String code, String reason) {
         return new WorkflowAction<>(Wiring.actions().refuse(RejectionCodes.requireValid(code), sanitizeReason(reason)));
     }
 

@@ -16,6 +16,20 @@ import org.junit.jupiter.params.provider.NullAndEmptySource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RejectionCodeTest {
+    private static final class Stock extends DurableEntity<Stock, Integer> {
+        record Take(String item) implements Request<Stock, Void> {}
+
+        Stock() {
+            super(0);
+            on(Take.class, take -> reject("%s is sold out", take.item()));
+        }
+
+        @SuppressWarnings("AnnotateFormatMethod") // As an application would write it.
+        private Effect<Void> reject(String format, Object... values) {
+            return reject(format.formatted(values));
+        }
+    }
+
     static final class Door extends DurableEntity<Door, Boolean> {
         record Enter() implements Request<Door, Void> {}
 
@@ -27,10 +41,10 @@ class RejectionCodeTest {
 
         Door() {
             super(false);
-            on(Enter.class, enter -> state() ? done() : reject("closed", "The door is closed."));
+            on(Enter.class, enter -> state() ? done() : rejectWithCode("closed", "The door is closed."));
             on(Queue.class, request -> replyLater(queue));
             on(Open.class, open -> {
-                queue.rejectAll("full", "The room is full.");
+                queue.rejectAllWithCode("full", "The room is full.");
                 return save(true).thenDone();
             });
         }
@@ -46,7 +60,7 @@ class RejectionCodeTest {
                     visit -> save("out")
                             .thenSend(entity(Door.class, "front"), new Door.Enter())
                             .thenDone());
-            onRejection(
+            onRejectedWithCode(
                     Door.Enter.class,
                     (enter, rejection) -> save(rejection.code().orElseThrow()).thenDone());
         }
@@ -117,5 +131,11 @@ class RejectionCodeTest {
             var reply = new EncodedReply(ReplyStatus.REJECTED, "no", new Cbor(Arrays.copyOf(value, length)));
             assertThat(FailureCodec.decode(reply)).isEqualTo(FailureCodec.decode(ReplyStatus.REJECTED, "no"));
         }
+    }
+
+    @Test
+    void an_applications_own_overload_of_reject_is_still_chosen() {
+        assertThat(EntityKit.of(Stock::new, "1").ask(new Stock.Take("milk")).rejection())
+                .contains("milk is sold out");
     }
 }

@@ -37,6 +37,7 @@ final class Call<R> implements Transport.Activity {
     private final Failover failover;
     private final CompletableFuture<R> result = new CompletableFuture<>();
 
+    private boolean isLastAttempt;
     private @Nullable RuntimeException lastAmbiguous;
     private @Nullable RuntimeException lastParked;
     private @Nullable RuntimeException lastNotExposed;
@@ -112,6 +113,7 @@ final class Call<R> implements Transport.Activity {
         long timeoutNanos = key == null
                 ? remainingNanos
                 : Math.min(remainingNanos, transport.settings().attemptTimeout().toNanos());
+        isLastAttempt = timeoutNanos == remainingNanos;
         long nodeTimeoutNanos = timeoutNanos - Math.min(timeoutNanos / 10, MAX_RESPONSE_MARGIN_NANOS);
         String url = failover.nextUrl(nowNanos);
         SingleUseBody content = new SingleUseBody(body);
@@ -140,12 +142,14 @@ final class Call<R> implements Transport.Activity {
         });
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // The codec is that of the reply type, and a Void reply is null.
+    // The codec is that of the reply type, and a Void or unexposed reply is null.
+    @SuppressWarnings({"unchecked", "NullAway"})
     private void complete(Exchange.Response response) {
         transport.releaseCall(this);
         try {
             result.complete(
-                    target.json().replyShape() == ValueShape.Scalar.VOID
+                    (response.status() == 204 && target.runsWorkflow())
+                                    || target.json().replyShape() == ValueShape.Scalar.VOID
                             ? null
                             : (R) target.readReply(response.body()));
         } catch (UnserializableMessage e) {
@@ -161,7 +165,11 @@ final class Call<R> implements Transport.Activity {
         if (!wasStopped) {
             transport.recordFailure(url, failure);
         }
-        if (kind == Failure.Kind.PARKED) {
+        if (kind == Failure.Kind.NOT_STARTED) {
+            failover.recordFailure(url, kind);
+            onNotStarted(failure, wasStopped);
+            return;
+        } else if (kind == Failure.Kind.PARKED) {
             lastParked = failure.exception();
         } else if (kind.isAmbiguous()) {
             lastAmbiguous = failure.exception();
@@ -179,6 +187,15 @@ final class Call<R> implements Transport.Activity {
             fail(failure);
         } else {
             Future<?> unused = transport.schedule(delayNanos, this::attempt);
+        }
+    }
+
+    /** The attempt has used up its time, so the next one needs no growing backoff. */
+    private void onNotStarted(Failure failure, boolean wasStopped) {
+        if (wasStopped || isLastAttempt || deadlineNanos - System.nanoTime() < MAX_RESPONSE_MARGIN_NANOS) {
+            fail(new Failure(Failure.Kind.FINAL_FOR_KEY, failure.exception()));
+        } else {
+            Future<?> unused = transport.schedule(Failover.BACKOFF.minNanos(), this::attempt);
         }
     }
 

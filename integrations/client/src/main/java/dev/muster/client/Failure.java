@@ -10,8 +10,10 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.spi.RejectionCodes;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -39,6 +41,8 @@ record Failure(Kind kind, RuntimeException exception) {
         UNCONFIRMED,
         /** The outcome is unknown, because the handler has run and its deferred reply never came. */
         PARKED,
+        /** The awaited workflow has not started during this attempt. */
+        NOT_STARTED,
         /** Final, and says nothing about earlier attempts. */
         FINAL,
         /** Final, and the entity's answer for all attempts with the key. */
@@ -137,6 +141,14 @@ record Failure(Kind kind, RuntimeException exception) {
                     .filter(candidate -> candidate.uri().equals(uri))
                     .findAny()
                     .orElse(null);
+            String code = problem.path("code").textValue();
+            if (type == ProblemType.TIMEOUT && WorkflowRuntime.UNKNOWN_CODE.equals(code)) {
+                return new Failure(Kind.NOT_STARTED, RequestRejected.withCode(code, detail));
+            } else if (type == ProblemType.REJECTED
+                    && problem.path("outcome").asText().equals(FailureProblem.APPLIED)
+                    && RejectionCodes.isValid(code)) {
+                return new Failure(Kind.FINAL_FOR_KEY, RequestRejected.withCode(code, detail, RequestOutcome.APPLIED));
+            }
             // A later release may add types, so the document's outcome decides, not the type.
             boolean isNotApplied = problem.path("outcome").asText().equals("not-applied");
             if (!isNotApplied || (type != null && type.isOutcomeUnknown())) {
@@ -157,7 +169,6 @@ record Failure(Kind kind, RuntimeException exception) {
                 }
                 return classifier.unknown(Kind.UNCONFIRMED, clause);
             } else if (type == ProblemType.REJECTED) {
-                String code = problem.path("code").textValue();
                 return new Failure(
                         Kind.FINAL_FOR_KEY,
                         RejectionCodes.isValid(code)

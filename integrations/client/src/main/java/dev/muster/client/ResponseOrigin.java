@@ -34,8 +34,10 @@ enum ResponseOrigin {
     static boolean isReply(Exchange.Response response, Target target) {
         if (response.status() == 204) {
             // An earlier node that Spring serves has no other mark, but sends this status only for a Void reply.
+            // A gateway may remove the header from the reply to a run, too.
             return response.origin() == NODE
-                    || (response.origin() == EARLIER_NODE && target.json().replyShape() == ValueShape.Scalar.VOID);
+                    || (response.origin() == EARLIER_NODE
+                            && (target.json().replyShape() == ValueShape.Scalar.VOID || target.runsWorkflow()));
         }
         return response.isJson() && (response.origin() == NODE || matchesReplyType(response, target));
     }

@@ -36,6 +36,11 @@ record Target(RequestJson json, String id) {
         return json.bodyShape() instanceof ValueShape.Struct record && WORKFLOW_READS.contains(record.name());
     }
 
+    /** Returns whether the request runs a workflow, whose reply has no content unless the API exposes the result. */
+    boolean runsWorkflow() {
+        return json.isWorkflowRun();
+    }
+
     /** Returns the outcome of a request that has run, but whose reply cannot be read. */
     RequestOutcome outcomeOfUnreadReply() {
         return readsWorkflow() ? RequestOutcome.NOT_APPLIED : RequestOutcome.APPLIED;

@@ -93,6 +93,46 @@ class CallTest extends FakeServerFixture {
                         failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.NOT_APPLIED));
     }
 
+    @Test
+    void a_run_whose_result_is_not_exposed_has_no_reply() throws Exception {
+        MusterClient client = closeLater(builder(server(respond(204, "application/json\r\nMuster-Response: 1", ""))
+                        .url())
+                .build());
+
+        assertThat(client.entity(Errand.class, "e").await(Errand.run("plan"))).isNull();
+    }
+
+    @Test
+    void an_undone_run_is_a_final_rejection_that_has_been_applied() throws Exception {
+        FakeServer server = server(coded(ProblemType.REJECTED, "applied", "sold-out"));
+        MusterClient client = closeLater(builder(server.url()).build());
+
+        assertThat(failureOf(client.entity(Errand.class, "e").once("k").ask(Errand.run("plan"))))
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        rejected -> assertThat(rejected.outcome()).isEqualTo(RequestOutcome.APPLIED));
+        assertThat(server.received()).hasSize(1);
+    }
+
+    @Test
+    void a_wait_with_a_key_is_repeated_until_its_last_attempt_finds_the_workflow_unknown() throws Exception {
+        FakeServer server = server(coded(ProblemType.TIMEOUT, "not-applied", "unknown-workflow"));
+        MusterClient client = closeLater(
+                builder(server.url()).attemptTimeout(Duration.ofSeconds(2)).build());
+
+        assertThat(failureOf(client.entity(Errand.class, "e").once("k").ask(Errand.end(), Duration.ofSeconds(3))))
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        rejected -> assertThat(rejected.code()).contains("unknown-workflow"));
+        assertThat(server.received()).hasSizeGreaterThan(1);
+    }
+
+    private static FakeServer.Step coded(ProblemType type, String outcome, String code) {
+        String document =
+                FakeServer.document(type.uri(), type.status(), outcome).replace("}", ",\"code\":\"" + code + "\"}");
+        return respond(type.status(), "application/problem+json", document);
+    }
+
     static final class Errand extends Workflow<Errand, String> {}
 
     @Test

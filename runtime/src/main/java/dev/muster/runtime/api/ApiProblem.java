@@ -9,9 +9,12 @@ import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Json;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
 import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +34,7 @@ public final class ApiProblem extends RuntimeException {
     private final @Nullable String code;
     private final String field;
     private final boolean isOutcomeUnknown;
+    private final String outcome;
 
     /** What a failure reveals about the effect of a request. */
     enum Effects {
@@ -38,7 +42,7 @@ public final class ApiProblem extends RuntimeException {
         POSSIBLE,
         /** The request is a query. */
         NONE,
-        /** The request is a query, but the caller would misread the outcome {@code not-applied}. */
+        /** The request is a query, but the caller has not asked for the outcome {@code not-applied}. */
         NONE_UNSTATED
     }
 
@@ -47,7 +51,15 @@ public final class ApiProblem extends RuntimeException {
     }
 
     private ApiProblem(ProblemType type, String detail, String field) {
-        this(new FailureProblem(type, type.status(), null, detail, type.isOutcomeUnknown()), detail, field);
+        this(
+                new FailureProblem(
+                        type,
+                        type.status(),
+                        null,
+                        detail,
+                        type.isOutcomeUnknown() ? RequestOutcome.UNKNOWN : RequestOutcome.NOT_APPLIED),
+                detail,
+                field);
     }
 
     private ApiProblem(FailureProblem problem, String detail, String field) {
@@ -57,6 +69,7 @@ public final class ApiProblem extends RuntimeException {
         this.code = problem.code();
         this.field = field;
         this.isOutcomeUnknown = problem.isOutcomeUnknown();
+        this.outcome = problem.outcomeText();
     }
 
     ProblemType type() {
@@ -129,8 +142,19 @@ public final class ApiProblem extends RuntimeException {
         return new ApiProblem(effects == Effects.NONE ? described : problem, detailOf(described), "");
     }
 
+    /** Returns the timeout of one attempt to wait for a workflow that has not started, which clients retry. */
+    static ApiProblem notStartedYet(RequestRejected unknown, Effects effects) {
+        FailureProblem problem = new FailureProblem(
+                ProblemType.TIMEOUT,
+                ProblemType.TIMEOUT.status(),
+                WorkflowRuntime.UNKNOWN_CODE,
+                unknown.safeMessage(),
+                effects == Effects.NONE ? RequestOutcome.NOT_APPLIED : RequestOutcome.UNKNOWN);
+        return new ApiProblem(problem, problem.summary(), "");
+    }
+
     private static FailureProblem withoutCause(ProblemType type) {
-        return new FailureProblem(type, type.status(), null, type.title() + ".", true);
+        return new FailureProblem(type, type.status(), null, type.title() + ".", RequestOutcome.UNKNOWN);
     }
 
     private static String detailOf(FailureProblem problem) {
@@ -164,7 +188,7 @@ public final class ApiProblem extends RuntimeException {
                 .put("status", status)
                 // A detail can quote the caller's input, which may contain markup or unpaired surrogates.
                 .putRawValue("detail", new RawValue(Json.quote(String.valueOf(getMessage()))))
-                .put("outcome", ProblemType.outcomeText(isOutcomeUnknown));
+                .put("outcome", outcome);
         if (code != null) {
             document.put("code", code);
         }

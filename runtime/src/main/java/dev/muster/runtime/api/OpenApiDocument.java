@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.bridge.RequestJson;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.net.URLEncoder;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Generates the OpenAPI 3.1 document of an API. The same declarations always give the same bytes. */
 final class OpenApiDocument {
@@ -232,7 +234,7 @@ final class OpenApiDocument {
         return codes.isEmpty()
                 ? ""
                 : " " + ProblemType.REJECTED.title() + " with the code " + codes + " (`" + ProblemType.REJECTED.uri()
-                        + "`, outcome `not-applied`).";
+                        + "`).";
     }
 
     private ObjectNode describeResponse(int status) {
@@ -268,13 +270,13 @@ final class OpenApiDocument {
         properties.set("detail", OpenApiScalars.ofType("string"));
         properties.set(
                 "outcome",
-                OpenApiScalars.ofConstants(types.stream()
-                                .map(ProblemType::outcome)
+                OpenApiScalars.ofConstants(Stream.concat(
+                                        types.stream().map(ProblemType::outcome), Stream.of(FailureProblem.APPLIED))
                                 .distinct()
                                 .toList())
                         .put(
                                 "description",
-                                "If this is `unknown`, the request may have taken effect, so retry it only with the same Idempotency-Key. For a query it is `not-applied`."));
+                                "If this is `unknown`, the request may have taken effect, so retry it only with the same Idempotency-Key. For a query it is `not-applied` if the Accept header lists application/problem+json. It is `applied` only for the Run of a workflow that has been undone."));
         properties.fieldNames().forEachRemaining(schema.putArray("required")::add);
         properties.set(
                 "code",

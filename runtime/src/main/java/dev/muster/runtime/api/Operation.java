@@ -1,13 +1,16 @@
 package dev.muster.runtime.api;
 
 import dev.muster.runtime.web.EventEncoding;
-import dev.muster.runtime.web.RetryStream;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.RequestJson;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.schema.ValueShape;
+import dev.muster.sharding.spi.WorkflowRuntime;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -16,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isWatchable whether the request is exposed as a query
  * @param rejectionStatuses the statuses that the application has given to the codes of rejections
+ * @param isRepeatableWait whether this is a wait for a workflow with an idempotency key. Its timeout is that of one
+ *     attempt, so it must not end with a rejection, which is final for the key
  */
 record Operation(
         Class<?> type,
         RequestJson json,
         boolean isWatchable,
         ApiProblem.Effects effects,
-        Map<String, Integer> rejectionStatuses) {
+        Map<String, Integer> rejectionStatuses,
+        boolean isRepeatableWait) {
 
     static Operation of(Api.Exposure exposure, RequestJson json, Map<String, Integer> rejectionStatuses) {
         if (exposure.isQuery() && json.replyShape() == ValueShape.Scalar.VOID) {
@@ -36,28 +42,27 @@ record Operation(
                 json,
                 exposure.isQuery(),
                 onlyReads ? ApiProblem.Effects.NONE : ApiProblem.Effects.POSSIBLE,
-                rejectionStatuses);
-    }
-
-    /** Returns the operation with the outcomes that the caller understands. */
-    Operation forCaller(Caller caller) {
-        return effects == ApiProblem.Effects.NONE && isEarlierJavaClient(caller)
-                ? new Operation(type, json, isWatchable, ApiProblem.Effects.NONE_UNSTATED, rejectionStatuses)
-                : this;
+                rejectionStatuses,
+                false);
     }
 
     /**
-     * Earlier releases of the Java client take a timeout or a failed entity with the outcome {@code not-applied} for a
-     * refusal, so they would throw another exception and stop retrying. They send no header of their own, so they are
-     * recognized by those of the JDK's client without HTTP/2, and by not accepting problem documents.
+     * Returns the operation as this caller has asked for it. The outcome {@code not-applied} of a failed query needs an
+     * opt-in, because clients that were written for earlier releases take it for a refusal and stop retrying.
      */
-    private static boolean isEarlierJavaClient(Caller caller) {
-        String accept = caller.header("Accept").orElse("");
-        return caller.header("User-Agent").orElse("").startsWith("Java-http-client/")
-                && caller.header("Upgrade").isEmpty()
-                && (accept.equals(RetryStream.MEDIA_TYPE)
-                        || (accept.isEmpty()
-                                && caller.header(RequestParser.TIMEOUT_HEADER).isPresent()));
+    Operation forCaller(Caller caller) {
+        if (effects == ApiProblem.Effects.POSSIBLE) {
+            return this;
+        }
+        boolean acceptsProblems =
+                caller.header("Accept").orElse("").toLowerCase(Locale.ROOT).contains("application/problem+json");
+        return new Operation(
+                type,
+                json,
+                isWatchable,
+                acceptsProblems ? ApiProblem.Effects.NONE : ApiProblem.Effects.NONE_UNSTATED,
+                rejectionStatuses,
+                !isWatchable && caller.header(Idempotency.KEY_HEADER).isPresent());
     }
 
     /** Returns the encoding of a watch's events. */
@@ -85,6 +90,11 @@ record Operation(
 
     /** Converts the failure of a request that has been sent. */
     ApiProblem toProblem(Throwable failure) {
+        if (isRepeatableWait
+                && FailureProblem.unwrap(failure) instanceof RequestRejected rejected
+                && rejected.code().filter(WorkflowRuntime.UNKNOWN_CODE::equals).isPresent()) {
+            return ApiProblem.notStartedYet(rejected, effects);
+        }
         return ApiProblem.ofSent(failure, effects, rejectionStatuses);
     }
 

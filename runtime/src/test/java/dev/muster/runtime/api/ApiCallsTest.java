@@ -77,7 +77,8 @@ class ApiCallsTest {
     void a_wait_for_a_workflow_that_times_out_had_no_effect() {
         post(api, "Purchase/patient/Start", "{'cents':1}");
 
-        ApiResponse response = post(api, "Purchase/patient/AwaitEnd", "", "Muster-Timeout-Ms", "50");
+        ApiResponse response = post(
+                api, "Purchase/patient/AwaitEnd", "", "Muster-Timeout-Ms", "50", "Accept", "application/problem+json");
 
         assertThat(response.status()).isEqualTo(504);
         assertThat(ShopApi.bodyOf(response).toString()).contains("not-applied").doesNotContain("taken effect");
@@ -178,6 +179,15 @@ class ApiCallsTest {
                         reply -> reply.status() != 504);
 
         assertThat(response.status()).isEqualTo(404);
+        assertThat(bodyOf(response).path("code").asText()).isEqualTo("unknown-workflow");
+    }
+
+    @Test
+    void a_wait_with_a_key_for_an_unknown_workflow_is_a_timeout_that_clients_retry() {
+        ApiResponse response =
+                post(api, "Purchase/later/AwaitEnd", "", "Muster-Timeout-Ms", "2000", "Idempotency-Key", "k");
+
+        assertProblem(response, ProblemType.TIMEOUT);
         assertThat(bodyOf(response).path("code").asText()).isEqualTo("unknown-workflow");
     }
 

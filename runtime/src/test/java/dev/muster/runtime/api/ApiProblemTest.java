@@ -14,6 +14,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -139,5 +140,13 @@ class ApiProblemTest {
                 .isEqualTo(Arrays.stream(ProblemType.values())
                         .map(type -> type.uri() + " " + type.status() + " " + type.outcome())
                         .toList());
+    }
+
+    @Test
+    void an_undone_run_is_applied() {
+        String document = ApiProblem.ofSent(RequestRejected.withCode("sold-out", "no", RequestOutcome.APPLIED))
+                .toJson();
+
+        assertThat(document).contains("\"outcome\":\"applied\"", "\"detail\":\"no\"");
     }
 }

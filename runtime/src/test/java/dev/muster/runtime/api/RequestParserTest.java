@@ -60,18 +60,14 @@ class RequestParserTest {
     }
 
     @Test
-    void only_an_earlier_java_client_keeps_the_unknown_outcome_of_a_query() {
+    void only_a_caller_that_accepts_problems_gets_the_outcome_not_applied_for_a_query() {
         assertThat(outcomeFor("User-Agent", JDK, "Muster-Timeout-Ms", "1")).contains("unknown");
-        assertThat(outcomeFor("User-Agent", JDK, "Accept", "text/event-stream")).contains("unknown");
-        assertThat(outcomeFor(
-                        "User-Agent",
-                        JDK,
-                        "Muster-Timeout-Ms",
-                        "1",
-                        "Accept",
-                        "application/json, application/problem+json"))
+        assertThat(outcomeFor("User-Agent", "billing/1.0", "Upgrade", "h2c"))
+                .contains("unknown")
+                .doesNotContain("taken effect");
+        assertThat(outcomeFor("Accept", "text/event-stream")).contains("unknown");
+        assertThat(outcomeFor("Accept", "application/json, application/problem+json"))
                 .contains("not-applied");
-        assertThat(outcomeFor("User-Agent", "curl/8", "Muster-Timeout-Ms", "1")).contains("not-applied");
     }
 
     private String outcomeFor(String... headers) {

@@ -98,7 +98,7 @@ final class ShopApi implements AutoCloseable {
             on(Get.class, get -> reply(state()));
             on(
                     GetBelow.class,
-                    get -> state() < get.limit() ? reply(state()) : reject("too-full", "the till is too full"));
+                    get -> state() < get.limit() ? reply(state()) : rejectWithCode("too-full", "the till is too full"));
             on(Echo.class, echo -> reply(id()));
             on(Crash.class, crash -> {
                 throw new IllegalStateException("secret");

@@ -107,6 +107,10 @@ public final class RequestJson {
         return WORKFLOW_RUN;
     }
 
+    public boolean isWorkflowRun() {
+        return requestClass == WORKFLOW_RUN;
+    }
+
     /** Returns the entity type's segment of the path. */
     public String typeName() {
         return typeName;

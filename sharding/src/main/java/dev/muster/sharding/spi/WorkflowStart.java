@@ -3,4 +3,9 @@ package dev.muster.sharding.spi;
 /** A request that starts a workflow, whose class is not accessible outside the API package. */
 public interface WorkflowStart<P> {
     P plan();
+
+    /** Returns whether the reply comes only when the workflow has finished. */
+    default boolean waitsForEnd() {
+        return false;
+    }
 }

@@ -148,7 +148,7 @@ public final class KitHost<E extends Entity<E>> {
         Object received = CodecRoundTrip.roundTripRequest(protocol, request);
         long sequenceNrBefore = store.highestSequenceNr();
         List<Object> written = new ArrayList<>();
-        TestAsk ask = new TestAsk(this, protocol, id, received, key, (reply, error) -> {
+        TestAsk ask = new TestAsk(this, protocol, id, received, key, settings.askTimeout(), (reply, error) -> {
             // The reply follows the request's own write directly, unless another handler sends it.
             if (findActivation().map(Activation::currentRequest).equals(Optional.of(received.getClass()))) {
                 written.addAll(store.eventsAfter(sequenceNrBefore));
@@ -169,10 +169,14 @@ public final class KitHost<E extends Entity<E>> {
             deferredAsks.add(ask);
             scheduler.runAfter(settings.askTimeout().toNanos(), () -> {
                 deferredAsks.remove(ask);
-                ask.failWithTimeout(settings.askTimeout());
+                ask.failWithTimeout();
             });
         }
         return List.copyOf(written);
+    }
+
+    long nanoTime() {
+        return scheduler.nanoTime();
     }
 
     /** Processes queued responses and pipe results. */

@@ -10,10 +10,10 @@ import dev.muster.sharding.foundation.codec.CodecRoundTrip;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestFailure;
 import java.time.Duration;
@@ -25,11 +25,13 @@ import org.jspecify.annotations.Nullable;
  * An ask from the test to the entity. Unlike an ask on a node, it is resent without a backoff if the entity stops
  * before it replies, because the test's clock may stand still. Not thread safe.
  */
-final class TestAsk implements ReplyTo {
+final class TestAsk implements ExpiringAsk {
     private final KitHost<?> host;
     private final TypeProtocol protocol;
     private final RequestDelivery delivery;
     private final BiConsumer<@Nullable Object, @Nullable EntityException> onComplete;
+    private final Duration timeout;
+    private final long deadlineNanos;
     private @Nullable EntityException failure;
     private boolean isFinished;
     private boolean isResendQueued;
@@ -41,10 +43,13 @@ final class TestAsk implements ReplyTo {
             String entityId,
             Object request,
             @Nullable IdempotencyKey key,
+            Duration timeout,
             BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         this.host = host;
         this.protocol = protocol;
         this.onComplete = onComplete;
+        this.timeout = timeout;
+        this.deadlineNanos = host.nanoTime() + timeout.toNanos();
         this.delivery = new RequestDelivery(protocol.name(), entityId, request, this, key);
     }
 
@@ -76,7 +81,7 @@ final class TestAsk implements ReplyTo {
         }
     }
 
-    void failWithTimeout(Duration timeout) {
+    void failWithTimeout() {
         String request = WireNames.displayName(delivery.request().getClass());
         complete(
                 null, KitMessage.createAskTimeout(delivery.label(), request, timeout, "the entity deferred its reply"));
@@ -136,6 +141,21 @@ final class TestAsk implements ReplyTo {
     @Override
     public long remainingMillis() {
         return -1;
+    }
+
+    @Override
+    public long timeoutMillis() {
+        return timeout.toMillis();
+    }
+
+    @Override
+    public long callerRemainingMillis() {
+        return Math.max(0, Duration.ofNanos(deadlineNanos - host.nanoTime()).toMillis());
+    }
+
+    @Override
+    public boolean hasExpired() {
+        return isFinished && callerRemainingMillis() == 0;
     }
 
     @Override

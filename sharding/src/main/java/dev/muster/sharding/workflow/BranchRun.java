@@ -24,6 +24,9 @@ final class BranchRun<P> extends StepRun<P> {
     private String childType;
     private boolean isChildAborted;
 
+    /** Not stored, because the step adopts a failure in the same transition. */
+    private String rejectionCode = "";
+
     /** The step to which a branch belongs. Its turn tells the branches of different steps and passes apart. */
     record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
 
@@ -132,5 +135,13 @@ final class BranchRun<P> extends StepRun<P> {
             dueMillis = nowMillis + Math.min(Math.max(0, delayMillis), Long.MAX_VALUE - nowMillis);
         }
         return new ActiveBranch(index(), next, dueMillis, childType, isChildAborted);
+    }
+
+    String rejectionCode() {
+        return rejectionCode;
+    }
+
+    void setRejectionCode(String code) {
+        rejectionCode = code;
     }
 }

@@ -217,7 +217,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         String key = run.idempotencyKey();
         String rejection = result.rejectionReason();
         if (rejection != null) {
-            transition.noteRejection(run, result.rejectionCode());
+            transition.noteRejection(run, WorkflowRejections.codeOrDefault(result.rejectionCode()));
             saga.onStepRejected(progress.turn(), rejection, context.nowMillis());
             context.runAfterCommit(() -> context.stepResults().remove(key));
             return true;
@@ -300,7 +300,9 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             }
             return new Effect.Done();
         }
-        transition.noteRejection(run, code);
+        // A child that cannot start quotes the exception.
+        transition.noteRejection(
+                run, tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX) ? "" : WorkflowRejections.codeOrDefault(code));
         run.saga().onStepRejected(run.progress().turn(), reason, context.nowMillis());
         return transition.toWrite().thenDone();
     }

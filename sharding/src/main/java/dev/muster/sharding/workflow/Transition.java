@@ -149,11 +149,25 @@ final class Transition<P> {
         isSkipped = true;
     }
 
-    /** Notes the code of a rejection that a run's saga is about to get, unless an earlier failure has decided. */
+    /**
+     * Notes the code of a rejection that a run's saga is about to get, unless an earlier failure has decided.
+     *
+     * @param code empty if the reason is not meant for the caller
+     */
     void noteRejection(StepRun<P> run, String code) {
-        if (run.progress().phase() == SagaPhase.RUNNING && !main.saga().isFailing()) {
+        if (run.progress().phase() != SagaPhase.RUNNING || run.saga().isFailing()) {
+            return;
+        }
+        if (run instanceof BranchRun<P> branch) {
+            branch.setRejectionCode(code);
+        } else {
             rejectionCode = code;
         }
+    }
+
+    /** Notes that the failure of this branch becomes that of the step. */
+    void onStepFailedBy(BranchRun<P> branch) {
+        rejectionCode = branch.rejectionCode();
     }
 
     boolean repeatsReport() {
@@ -439,7 +453,7 @@ final class Transition<P> {
         } else if (action instanceof StepAction.Choice choice && !progress.isUnclear()) {
             saga.onChoice(choice.target(), nowMillis);
         } else if (action instanceof StepAction.Refuse rejection) {
-            noteRejection(run, rejection.code());
+            noteRejection(run, WorkflowRejections.codeOrDefault(rejection.code()));
             saga.onRejectedByStepFunction(rejection.reason(), nowMillis);
         } else if (action instanceof StepAction.StepFunctionFailed failed) {
             saga.onUserCodeFailed(failed.reason());

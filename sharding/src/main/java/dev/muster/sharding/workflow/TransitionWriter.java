@@ -6,7 +6,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -133,8 +132,7 @@ final class TransitionWriter<P> {
         if (status.phase() == WorkflowStatus.Phase.DONE) {
             context.runWaiters().replyAll(after.currentPlan());
         } else {
-            BehaviorOutput.Reject undone = WorkflowRejections.undone(after);
-            context.runWaiters().rejectAll(undone.code(), undone.reason());
+            context.runWaiters().rejectAll(WorkflowRejections.undone(after));
         }
         ParentLink parent = after.flowOrEmpty().parent();
         if (parent != null && !parent.isReleased()) {
@@ -142,7 +140,7 @@ final class TransitionWriter<P> {
         }
     }
 
-    /** Omits the code while a release that cannot read it is running, because the write would wait for its end. */
+    /** Omits the code while a release that cannot read it is running or kept for a rollback, because the write would wait for its end. */
     private Request<?, ?> reportToParent(WorkflowStatus status) {
         Function<String, Request<?, ?>> withCode = code -> context.host()
                 .createChildEndedRequest(

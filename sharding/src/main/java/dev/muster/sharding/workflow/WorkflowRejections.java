@@ -24,9 +24,19 @@ final class WorkflowRejections {
         return new Effect.Reject<>(workflow + " was started with another plan", PLAN_MISMATCH);
     }
 
+    /** Returns the code to store for a rejection that the application has written for its caller. */
+    static String codeOrDefault(String code) {
+        return code.isEmpty() ? UNDONE : code;
+    }
+
+    /**
+     * Only a reason that is stored with a code was written for the caller. Any other may quote an exception, even that of
+     * a refused step, which can be a child's.
+     */
     static BehaviorOutput.Reject undone(WorkflowState<?> state) {
-        String code = state.rejectionCode();
-        return new BehaviorOutput.Reject(
-                code.isEmpty() ? UNDONE : code, state.progress().undoBecause());
+        WorkflowState.Rejection rejection = state.rejection();
+        return rejection != null && rejection.reason().equals(state.progress().undoBecause())
+                ? new BehaviorOutput.Reject(rejection.code(), rejection.reason(), true)
+                : new BehaviorOutput.Reject(UNDONE, "The workflow did not complete, and has been undone.", true);
     }
 }

@@ -132,10 +132,8 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         } else if (!isSamePlan(initialPlan, plan)) {
             return WorkflowRejections.planMismatch(context().name());
         } else if (state.isFinished()) {
-            return outcomeOf(state) instanceof BehaviorOutput.Reject undone
-                    ? new Effect.Reject<>(undone.reason(), undone.code())
-                    : new Effect.Reply<>(plan());
-        } else if (state.isKeptForRetries() || definition.retention() == null) {
+            return replyWith(outcomeOf(state));
+        } else if (state.isKeptForRetries()) {
             return replyLater(context().runWaiters());
         }
         return thenAwaitOutcome(host.prepareSave(state.keptForRetries()));
@@ -144,6 +142,12 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     @SuppressWarnings("unchecked") // The behavior does not send an output as the reply, but performs it.
     private Effect<P> thenAwaitOutcome(Persisted<WorkflowState<P>> write) {
         Effect<?> effect = write.thenReply(this::outcomeOf);
+        return (Effect<P>) effect;
+    }
+
+    @SuppressWarnings("unchecked") // As above.
+    private Effect<P> replyWith(BehaviorOutput outcome) {
+        Effect<?> effect = new Effect.Reply<>(outcome);
         return (Effect<P>) effect;
     }
 

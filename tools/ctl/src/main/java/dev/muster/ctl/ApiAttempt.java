@@ -22,6 +22,8 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
     private static final Set<String> ENTITY_PROBLEMS =
             Set.of("rejected", "entity-failed", "unserializable", "key-expired");
 
+    private static final Set<String> KNOWN_OUTCOMES = Set.of("not-applied", "applied");
+
     /** The status with which nginx reports a request that it abandoned after forwarding it. */
     private static final int CLIENT_CLOSED_REQUEST = 499;
 
@@ -49,7 +51,7 @@ record ApiAttempt(CtlExitCode exitCode, String text, boolean isTransient) {
     /** Relies on the document's {@code outcome}, so that the problem types of later releases are classified safely. */
     private static ApiAttempt ofProblem(int status, JsonNode problem) {
         String name = problem.path("type").asText().substring(PROBLEM_PREFIX.length());
-        CtlExitCode exitCode = !problem.path("outcome").asText().equals("not-applied")
+        CtlExitCode exitCode = !KNOWN_OUTCOMES.contains(problem.path("outcome").asText())
                 ? CtlExitCode.OUTCOME_UNKNOWN
                 : ENTITY_PROBLEMS.contains(name)
                         ? CtlExitCode.FAILURE

@@ -37,11 +37,7 @@ import org.springframework.http.HttpStatus;
  * status follows from the reason of a failure, and the {@code outcome} shows whether a retry is safe.
  */
 record Problem(
-        int status,
-        boolean isOutcomeUnknown,
-        String detail,
-        @Nullable String code,
-        Throwable failure) {
+        int status, String outcome, String detail, @Nullable String code, Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
     private static final int MAX_REASON_CHARS = 1000;
 
@@ -73,19 +69,31 @@ record Problem(
     private static Problem of(FailureProblem problem, Throwable failure) {
         return new Problem(
                 problem.status(),
-                problem.isOutcomeUnknown(),
+                problem.outcomeText(),
                 Unicode.truncate(problem.detail(), MAX_REASON_CHARS),
                 problem.code(),
                 failure);
     }
 
+    boolean isOutcomeUnknown() {
+        return outcome.equals(ProblemType.outcomeText(true));
+    }
+
     private static @Nullable Problem classify(Throwable failure) {
         if (failure instanceof NotCaughtUp notCaughtUp && notCaughtUp.isLost()) {
             return new Problem(
-                    409, false, "Data that this session has seen is lost. Start a new session.", null, failure);
+                    409,
+                    ProblemType.outcomeText(false),
+                    "Data that this session has seen is lost. Start a new session.",
+                    null,
+                    failure);
         } else if (failure instanceof TooLarge tooLarge) {
             return new Problem(
-                    413, false, "A key or value is larger than " + tooLarge.most() + " bytes.", null, failure);
+                    413,
+                    ProblemType.outcomeText(false),
+                    "A key or value is larger than " + tooLarge.most() + " bytes.",
+                    null,
+                    failure);
         } else if (failure instanceof NotAcquired
                 || failure instanceof NotCaughtUp
                 || failure instanceof RightsNotReceived) {
@@ -138,7 +146,7 @@ record Problem(
                 .put("title", HttpStatus.valueOf(status).getReasonPhrase())
                 .put("status", status)
                 .put("detail", detail)
-                .put("outcome", ProblemType.outcomeText(isOutcomeUnknown));
+                .put("outcome", outcome);
         if (code != null) {
             document.put("code", code);
         }
@@ -152,7 +160,7 @@ record Problem(
     void log(String method, String path) {
         if (status == 500 || status == 502) {
             LOG.error("Responding with {} to [{} {}]", status, method, path, failure);
-        } else if (isOutcomeUnknown) {
+        } else if (isOutcomeUnknown()) {
             LOG.warn("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());
         } else {
             LOG.debug("Responding with {} to [{} {}]: {}", status, method, path, failure.toString());

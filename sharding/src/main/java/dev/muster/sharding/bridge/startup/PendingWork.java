@@ -38,7 +38,7 @@ final class PendingWork {
             reminders.put(reminder.name(), reminder);
         } else if (entry instanceof DeliveryEntry.ReminderRemoved canceled) {
             reminders.remove(canceled.name());
-        } else if (entry instanceof HandledMessage handled) {
+        } else if (entry instanceof HandledMessage handled && !handled.isDeferred()) {
             inbox.put(handled.origin(), handled);
         } else if (entry instanceof DeliveryEntry.Generation generationEntry) {
             generation = generationEntry.id();

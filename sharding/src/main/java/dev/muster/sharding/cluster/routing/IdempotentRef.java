@@ -8,6 +8,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RetryingAsk;
+import dev.muster.sharding.spi.WorkflowStart;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,10 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
 
     @Override
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
+        if (request instanceof WorkflowStart<?> start && start.waitsForEnd()) {
+            // A later attempt could arrive after the workflow has been erased, and would run it again.
+            ShardedRef.requireValidTimeout(timeout);
+        }
         return ask(request, timeout, gateway.observer().startAsk(entity.id(), request.getClass()));
     }
 

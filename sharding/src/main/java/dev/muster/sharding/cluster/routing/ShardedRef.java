@@ -240,7 +240,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         return ask(request, false, timeout, (int) Math.max(0, laterMillis), key, trace, null, send);
     }
 
-    private static void requireValidTimeout(Duration timeout) {
+    static void requireValidTimeout(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
             throw new IllegalArgumentException(
                     "timeout must be positive and at most " + MAX_TIMEOUT + ", was " + timeout);

@@ -23,13 +23,17 @@ public sealed interface BehaviorOutput {
     }
 
     /** Rejects the current request with the code, if any, and the reason that the handler gave. */
-    record Reject(@Nullable String code, String reason) implements BehaviorOutput {
+    record Reject(@Nullable String code, String reason, boolean isApplied) implements BehaviorOutput {
+        public Reject(@Nullable String code, String reason) {
+            this(code, reason, false);
+        }
+
         public Reject(String reason) {
             this(null, reason);
         }
 
         public EncodedReply toReply() {
-            return FailureCodec.rejected(code, reason);
+            return FailureCodec.rejected(code, reason, isApplied);
         }
 
         public void sendTo(ReplyTo caller) {
@@ -44,6 +48,11 @@ public sealed interface BehaviorOutput {
         public void dispatchTo(Handler handler) {
             handler.onReject(this);
         }
+    }
+
+    /** Returns the output for a reply. Muster's own handlers may reply with an output, to reject or defer a request. */
+    static BehaviorOutput ofReply(@Nullable Object value) {
+        return value instanceof BehaviorOutput output ? output : new Reply(value);
     }
 
     /** Adds the current request to a queue, from which the entity replies to it later. */

@@ -75,8 +75,8 @@ public final class DeferredReplies {
         }
 
         @Override
-        public void reject(@Nullable String code, String reason) {
-            complete(waiting -> new BehaviorOutput.Reject(code, reason).sendTo(waiting.replyTo()));
+        public void reject(BehaviorOutput.Reject rejection) {
+            complete(waiting -> rejection.sendTo(waiting.replyTo()));
         }
 
         @Override

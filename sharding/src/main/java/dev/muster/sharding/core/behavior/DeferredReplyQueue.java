@@ -31,7 +31,7 @@ public final class DeferredReplyQueue implements WaitingReplies {
     public interface Caller {
         void reply(@Nullable Object value);
 
-        void reject(@Nullable String code, String reason);
+        void reject(BehaviorOutput.Reject rejection);
 
         /** Fails the request as overloaded, because it was evicted from a full queue. */
         void failOverloaded();
@@ -131,7 +131,11 @@ public final class DeferredReplyQueue implements WaitingReplies {
     /** Rejects all waiting callers and empties the queue. */
     @Override
     public void rejectAll(@Nullable String code, String reason) {
-        completeAll(caller -> caller.reject(code, reason));
+        rejectAll(new BehaviorOutput.Reject(code, reason));
+    }
+
+    public void rejectAll(BehaviorOutput.Reject rejection) {
+        completeAll(caller -> caller.reject(rejection));
     }
 
     @Override

@@ -133,7 +133,9 @@ public final class DeliveryTracker {
             IdempotencyKey first = handlers.keyToCompare(storedReply.key(), key, request);
             EncodedReply refusal = KeyReuse.check(protocol, first, storedReply.requestName(), delivery, request);
             delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
-        } else if (deliveryState != null && deliveryState.mayHaveEvictedReply(key)) {
+        } else if (deliveryState != null
+                && deliveryState.mayHaveEvictedReply(key)
+                && !handlers.isRepeatedStart(request)) {
             // This check precedes the next one, whose rejection would imply that the request has never run.
             delivery.replyTo()
                     .fail(
@@ -177,6 +179,17 @@ public final class DeliveryTracker {
     /** Returns whether a keyed input is being handled, whose completion must be stored. */
     public boolean hasCurrentInput() {
         return currentInput != null;
+    }
+
+    /** Returns whether a message has taken effect but has no reply yet. An erasure waits until a copy has got one. */
+    public boolean isDeferredMessage(OutboxMessageKey key) {
+        Inbox inbox = inbox();
+        return inbox != null && inbox.isDeferred(key);
+    }
+
+    /** Returns whether the current input is a message from an outbox. */
+    public boolean isHandlingMessage() {
+        return currentInput instanceof KeyedMessage;
     }
 
     /** Returns the class of the current request if its reply will be stored, and otherwise null. */
@@ -249,6 +262,8 @@ public final class DeliveryTracker {
                     0,
                     new HandledMessage(
                             keyedMessage.key().origin(), keyedMessage.key().number(), answer));
+        } else if (isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
+            entries.add(0, HandledMessage.deferred(keyedMessage.key()));
         }
         if (deliveryState != null || !entries.isEmpty() || !answered.isEmpty()) {
             getOrCreateState().expireReplies(nowMillis);

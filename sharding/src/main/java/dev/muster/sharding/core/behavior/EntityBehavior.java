@@ -286,6 +286,19 @@ public final class EntityBehavior {
     }
 
     /**
+     * Like {@link #receiveIdempotent}, for a message from an outbox. One that joins a running process is stored before
+     * it waits, because a copy of it would start the process again after an erasure.
+     */
+    public List<BehaviorOutput> receiveMessage(Object request) {
+        return runUserCode(() -> {
+            List<BehaviorOutput> outputs = interpretIdempotent(runHandler(request));
+            return outputs.get(0) instanceof BehaviorOutput.DeferReply wait && handlers.isRepeatedStart(request)
+                    ? storeBefore(wait)
+                    : outputs;
+        });
+    }
+
+    /**
      * Like {@link #receiveIdempotent}, for an input that has no caller, such as a reminder. An effect that defers the
      * reply is treated as done.
      */
@@ -301,12 +314,16 @@ public final class EntityBehavior {
         List<BehaviorOutput> effects = interpret(handlerEffect);
         BehaviorOutput effect = effects.get(0);
         if (effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject) {
-            pendingWrite = PendingWrite.of(state(), null)
-                    .withPrecomputedReply(effect)
-                    .withDeliveryEntries(handlers.entriesForStoredReply());
-            return List.of(new BehaviorOutput.StoreDeliveryState());
+            return storeBefore(effect);
         }
         return effects;
+    }
+
+    private List<BehaviorOutput> storeBefore(BehaviorOutput reply) {
+        pendingWrite = PendingWrite.of(state(), null)
+                .withPrecomputedReply(reply)
+                .withDeliveryEntries(handlers.entriesForStoredReply());
+        return List.of(new BehaviorOutput.StoreDeliveryState());
     }
 
     /**
@@ -493,7 +510,7 @@ public final class EntityBehavior {
             "unchecked") // only persist(V...), save(S) and forget() of an entity with state S create these effects
     private List<BehaviorOutput> interpret(Effect<?> effect) {
         if (effect instanceof Effect.Reply<?> reply) {
-            return List.of(new BehaviorOutput.Reply(reply.value()));
+            return List.of(BehaviorOutput.ofReply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
             return List.of(new BehaviorOutput.Reject(

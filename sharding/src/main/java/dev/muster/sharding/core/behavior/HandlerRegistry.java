@@ -175,7 +175,8 @@ public final class HandlerRegistry {
         return copy.hasOtherContentThan(first) && isRepeatedStart(request) ? copy : first;
     }
 
-    private boolean isRepeatedStart(Object request) {
+    /** See {@link TaggedReplyHandler#isRepeatedStart}. */
+    boolean isRepeatedStart(Object request) {
         return responseHandlers != null
                 && responseHandlers.tagged != null
                 && responseHandlers.tagged.isRepeatedStart(request);

@@ -60,14 +60,12 @@ record PendingWrite(
     }
 
     /**
-     * Returns the reply for the caller. Runs the user's reply function unless the reply was precomputed. One of Muster's
-     * own reply functions may return an output instead of a value, to reject the request or defer its reply.
+     * Returns the reply for the caller. Runs the user's reply function unless the reply was precomputed.
      */
     BehaviorOutput computeReply() {
         if (precomputedReply != null) {
             return precomputedReply;
         }
-        Object reply = replyFunction == null ? null : replyFunction.apply(nextState);
-        return reply instanceof BehaviorOutput output ? output : new BehaviorOutput.Reply(reply);
+        return BehaviorOutput.ofReply(replyFunction == null ? null : replyFunction.apply(nextState));
     }
 }

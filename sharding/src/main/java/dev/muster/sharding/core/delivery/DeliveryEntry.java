@@ -5,6 +5,7 @@ import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 
 /** One stored change to an entity's outbox, inbox or reminders. */
 public sealed interface DeliveryEntry {
@@ -51,7 +52,20 @@ public sealed interface DeliveryEntry {
      * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
      * were too.
      */
-    record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {}
+    record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {
+        /**
+         * Returns the record of a message that has taken effect but has no reply yet. It delays an erasure like any
+         * other. A copy reaches the handler again, and an earlier release would ask the sender to retry.
+         */
+        public static HandledMessage deferred(OutboxMessageKey key) {
+            return new HandledMessage(
+                    key.origin(), key.number(), EncodedReply.failure(ReplyStatus.NOT_YET, "the reply is deferred"));
+        }
+
+        public boolean isDeferred() {
+            return answer.status() == ReplyStatus.NOT_YET;
+        }
+    }
 
     /** Removes a sender from the inbox, because it has confirmed that it will not resend its last message. */
     record SenderEvicted(OutboxMessageKey.Origin origin) implements DeliveryEntry {}

@@ -91,7 +91,9 @@ public final class DeliveryRecordCodec {
     private static EncodedReply withoutFingerprint(EncodedReply answer) {
         return switch (answer.status()) {
             case SUCCESS -> EncodedReply.success(answer.value());
-            case REJECTED -> FailureCodec.rejected(FailureCodec.decodeCode(answer.value()), answer.text());
+            case REJECTED ->
+                FailureCodec.rejected(
+                        FailureCodec.decodeCode(answer.value()), answer.text(), FailureCodec.isApplied(answer.value()));
             default -> EncodedReply.failure(answer.status(), answer.text());
         };
     }

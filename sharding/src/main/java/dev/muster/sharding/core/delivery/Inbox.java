@@ -108,19 +108,25 @@ public final class Inbox {
     }
 
     /**
-     * Returns the reply for a message that is, or may be, a duplicate. Returns null if the message is new and must be
+     * Returns the reply for a message that is, or may be, a duplicate. Returns null if the message is new or its reply is deferred, so it must be
      * handled.
      */
     @Nullable
     EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
         HandledMessage latest = lastMessageBySender.get(key.origin());
         if (latest != null) {
-            if (key.number() > latest.number()) {
+            if (key.number() > latest.number() || isDeferred(key)) {
                 return null;
             }
             return key.number() == latest.number() ? latest.answer() : FailureCodec.alreadyHandled();
         }
         return key.number() <= highestEvictedNumber ? challengeUnlessTokenMatches(key) : null;
+    }
+
+    /** Returns whether this is the sender's last handled message, and has no reply yet. */
+    public boolean isDeferred(OutboxMessageKey key) {
+        HandledMessage latest = lastMessageBySender.get(key.origin());
+        return latest != null && latest.number() == key.number() && latest.isDeferred();
     }
 
     private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {

@@ -251,9 +251,12 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     }
 
     private List<BehaviorOutput> receive(Object request) {
-        return relay != null && relay.tracker().hasCurrentInput()
-                ? behavior.receiveIdempotent(request)
-                : behavior.receive(request);
+        if (relay == null || !relay.tracker().hasCurrentInput()) {
+            return behavior.receive(request);
+        }
+        return relay.tracker().isHandlingMessage()
+                ? behavior.receiveMessage(request)
+                : behavior.receiveIdempotent(request);
     }
 
     /** Answers or parks an admitted poll. */

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -328,8 +329,8 @@ final class ParkedRequests {
         }
 
         @Override
-        public void reject(@Nullable String code, String reason) {
-            complete(null, FailureCodec.rejected(code, reason));
+        public void reject(BehaviorOutput.Reject rejection) {
+            complete(null, rejection.toReply());
         }
 
         @Override

@@ -135,7 +135,10 @@ final class RequestAdmission {
         // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
         // rejecting them could block the receiver that it is waiting for.
         InputQueue queue = mailbox.queueIfPresent();
-        if (queue != null && queue.isWaitingToErase() && (outbox == null || outbox.unansweredCount() == 0)) {
+        if (queue != null
+                && queue.isWaitingToErase()
+                && !tracker.isDeferredMessage(key)
+                && (outbox == null || outbox.unansweredCount() == 0)) {
             tracker.clearCurrentInput();
             delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
             return false;

@@ -18,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param summary what failed, without advice
  */
 public record FailureProblem(
-        ProblemType type, int status, @Nullable String code, String summary, boolean isOutcomeUnknown) {
+        ProblemType type, int status, @Nullable String code, String summary, RequestOutcome outcome) {
     public static final String UNKNOWN_OUTCOME = "The operation may or may not have taken effect.";
     public static final String RETRY_ADVICE = "Try again later.";
+
+    /** The {@code outcome} of the run of a workflow that has been undone. */
+    public static final String APPLIED = "applied";
 
     private static final int MAX_UNWRAP_DEPTH = 16;
 
@@ -68,8 +71,20 @@ public record FailureProblem(
                 code == null ? place.statusOf(failure.reason()) : rejectionStatuses.getOrDefault(code, type.status()),
                 code,
                 summaryOf(failure),
-                // The documents have no outcome "applied", and "unknown" calls for the same caution.
-                failure.outcome() != RequestOutcome.NOT_APPLIED);
+                // Earlier clients know no outcome "applied", and "unknown" calls for the same caution. They cannot run
+                // a workflow.
+                failure.outcome() == RequestOutcome.APPLIED && code == null
+                        ? RequestOutcome.UNKNOWN
+                        : failure.outcome());
+    }
+
+    public boolean isOutcomeUnknown() {
+        return outcome == RequestOutcome.UNKNOWN;
+    }
+
+    /** Returns the value of a document's {@code outcome}. */
+    public String outcomeText() {
+        return outcome == RequestOutcome.APPLIED ? APPLIED : ProblemType.outcomeText(isOutcomeUnknown());
     }
 
     /**
@@ -116,12 +131,12 @@ public record FailureProblem(
 
     /** Returns the problem for a request that cannot change anything, however it fails. */
     public FailureProblem withoutEffect() {
-        return new FailureProblem(type, status, code, summary, false);
+        return new FailureProblem(type, status, code, summary, RequestOutcome.NOT_APPLIED);
     }
 
     /** Returns the summary, followed by what it means for a retry. */
     public String detail() {
-        if (isOutcomeUnknown) {
+        if (isOutcomeUnknown()) {
             return summary + " " + UNKNOWN_OUTCOME;
         }
         return type == ProblemType.OVERLOADED || type == ProblemType.UNAVAILABLE || type == ProblemType.TIMEOUT

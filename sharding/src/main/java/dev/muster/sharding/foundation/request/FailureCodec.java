@@ -30,12 +30,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. What
  * follows is ignored, so a stored reply can append its {@link RequestFingerprint}. Every release takes a stored value of
- * exactly a fingerprint's size for a fingerprint, so such a value gets one byte of padding.
+ * exactly a fingerprint's size for a fingerprint, so such a value gets one byte of padding. The first byte is
+ * {@code CODED_AND_APPLIED} instead if the request has taken effect, as the run of an undone workflow has.
  */
 public final class FailureCodec {
     private static final byte KEY_REUSED = 1;
     private static final byte KEY_FROM_THE_FUTURE = 2;
     private static final byte CODED = 3;
+    private static final byte CODED_AND_APPLIED = 4;
     private static final int CODE_OFFSET = 2;
 
     private static final String HANDLED = "handled";
@@ -74,12 +76,17 @@ public final class FailureCodec {
 
     /** Encodes a handler's rejection. */
     public static EncodedReply rejected(@Nullable String code, String text) {
+        return rejected(code, text, false);
+    }
+
+    /** Encodes a rejection. Only one with a code can state that the request has taken effect. */
+    public static EncodedReply rejected(@Nullable String code, String text, boolean isApplied) {
         if (code == null) {
             return EncodedReply.failure(ReplyStatus.REJECTED, text);
         }
         int size = CODE_OFFSET + code.length();
         ByteBuffer value = ByteBuffer.allocate(size == RequestFingerprint.BYTES ? size + 1 : size)
-                .put(CODED)
+                .put(isApplied ? CODED_AND_APPLIED : CODED)
                 .put((byte) code.length())
                 .put(code.getBytes(StandardCharsets.US_ASCII));
         return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(value.array()));
@@ -88,7 +95,9 @@ public final class FailureCodec {
     /** Returns the code in the value of a rejection, or null if it has none or a malformed one. */
     public static @Nullable String decodeCode(Cbor value) {
         byte[] bytes = value.bytes();
-        if (bytes.length <= CODE_OFFSET || bytes.length == RequestFingerprint.BYTES || bytes[0] != CODED) {
+        if (bytes.length <= CODE_OFFSET
+                || bytes.length == RequestFingerprint.BYTES
+                || (bytes[0] != CODED && bytes[0] != CODED_AND_APPLIED)) {
             return null;
         }
         int length = Byte.toUnsignedInt(bytes[1]);
@@ -97,6 +106,11 @@ public final class FailureCodec {
         }
         String code = new String(bytes, CODE_OFFSET, length, StandardCharsets.US_ASCII);
         return RejectionCodes.isValid(code) ? code : null;
+    }
+
+    /** Returns whether the value of a rejection states that the request has taken effect. */
+    public static boolean isApplied(Cbor value) {
+        return decodeCode(value) != null && value.bytes()[0] == CODED_AND_APPLIED;
     }
 
     public static EncodedReply keyReused(String text) {
@@ -162,7 +176,13 @@ public final class FailureCodec {
     private static RequestFailure decode(ReplyStatus status, String text, Cbor value) {
         return switch (status) {
             case SUCCESS -> throw new AssertionError("SUCCESS is not a failure: " + text);
-            case REJECTED -> new RequestFailure(decodeRejection(value), NOT_APPLIED, text, null, decodeCode(value));
+            case REJECTED ->
+                new RequestFailure(
+                        decodeRejection(value),
+                        isApplied(value) ? RequestOutcome.APPLIED : NOT_APPLIED,
+                        text,
+                        null,
+                        decodeCode(value));
             case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
             case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
             case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);

@@ -25,7 +25,9 @@ public record RequestFailure(
     }
 
     public EntityException toException() {
-        return code == null ? EntityException.of(reason, outcome, message) : RequestRejected.withCode(code, message);
+        return code == null
+                ? EntityException.of(reason, outcome, message)
+                : RequestRejected.withCode(code, message, outcome);
     }
 
     /** Returns whether the entity has answered for all attempts with the idempotency key, and not only for one. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param flow null as long as an earlier version of Muster could continue the workflow
  * @param history null if an earlier version of Muster stored the state
  * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
- * @param rejection null unless a rejection with a code has failed the current step or aborted the workflow
+ * @param rejection null unless a rejection that was written for the caller has failed the current step or aborted the workflow
  * @param isKeptForRetries whether a caller has waited with a request that would start the erased workflow again
  */
 @Wire("Workflow.Run")
