@@ -3,6 +3,8 @@ package dev.muster.runtime.web;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.code_intelligence.jazzer.api.BugDetectors;
+import com.code_intelligence.jazzer.api.SilentCloseable;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -87,9 +89,12 @@ class HttpRequestFuzzTest {
         }
     }
 
+    @SuppressWarnings("try") // The permission is only closed.
     private static String exchange(byte[] request) throws IOException {
-        try (Socket socket =
-                new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
+        int ownPort = server.address().getPort();
+        try (SilentCloseable unused = BugDetectors.allowNetworkConnections(
+                        (host, port) -> host.equals("localhost") && port == ownPort);
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), ownPort)) {
             socket.setSoTimeout(60_000);
             socket.getOutputStream().write(request);
             socket.shutdownOutput();
