@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** Passes the response to one request from any thread to the event loop of its connection. */
 final class ConnectionResponder implements Responder {
@@ -29,12 +31,21 @@ final class ConnectionResponder implements Responder {
             return;
         }
         UnsentResponses unsent = server.memory().unsent();
-        Runnable drop = () -> execute(() -> connection.disconnect("its unread response takes memory that others need"));
+        AtomicReference<@Nullable Response> queued = new AtomicReference<>(response);
+        Runnable drop = () -> {
+            queued.set(null); // A busy event loop may not get to it for a while.
+            execute(() -> connection.disconnect("its unread response takes memory that others need"));
+        };
         UnsentResponses.Charge charge = isAwaited
                 ? unsent.chargeSparingReader(response.body().length, drop)
                 : unsent.charge(null, response.body().length, drop);
         Object unused = ended.whenComplete((done, failure) -> charge.release());
-        execute(() -> connection.respond(response, charge::onProgress));
+        execute(() -> {
+            Response kept = queued.getAndSet(null);
+            if (kept != null) {
+                connection.respond(kept, charge::onProgress);
+            }
+        });
     }
 
     @Override

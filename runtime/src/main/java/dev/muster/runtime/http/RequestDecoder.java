@@ -29,11 +29,19 @@ final class RequestDecoder extends HttpRequestDecoder {
     private long pendingCost;
 
     RequestDecoder(Connection connection, ServerSettings settings) {
-        super(new HttpDecoderConfig()
-                .setMaxInitialLineLength(settings.maxHeadBytes())
-                .setMaxHeaderSize(settings.maxHeadBytes())
-                .setStrictLineParsing(!settings.acceptsBareLineFeeds()));
+        super(configFor(settings));
         this.connection = connection;
+    }
+
+    private static HttpDecoderConfig configFor(ServerSettings settings) {
+        HttpDecoderConfig config = new HttpDecoderConfig()
+                .setMaxInitialLineLength(settings.maxHeadBytes())
+                .setMaxHeaderSize(settings.maxHeadBytes());
+        try {
+            return settings.acceptsBareLineFeeds() ? config.setStrictLineParsing(false) : config;
+        } catch (NoSuchMethodError olderNetty) { // The application manages a version that is always lenient.
+            return config;
+        }
     }
 
     @Override

@@ -29,6 +29,9 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     private final Flow.Subscriber<? super ServerSentEvent> subscriber;
     private final EventEncoding encoding;
 
+    /** Items up to here are dropped. A topic would replay them for a position of another epoch. */
+    private final FeedPosition floor;
+
     /** Holds at most the opening message or one element with a gap before it, and a failure. */
     private final Queue<ServerSentEvent> ready = new ConcurrentLinkedQueue<>();
 
@@ -50,7 +53,9 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     EncodingSubscription(
             Flow.Subscriber<? super ServerSentEvent> subscriber,
             EventEncoding encoding,
-            @Nullable FeedPosition lastSeen) {
+            @Nullable FeedPosition lastSeen,
+            FeedPosition floor) {
+        this.floor = floor;
         this.encoding = encoding;
         this.subscriber = Objects.requireNonNull(subscriber, "the subscriber must not be null");
         this.lastSeen = lastSeen;
@@ -99,12 +104,21 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
 
     /** Reports a gap unless the first update continues where the client was. */
     private void enqueue(Object element) {
+        if (element instanceof Update.Item<?> item && isExcluded(item.position())) {
+            return;
+        }
         FeedPosition seen = lastSeen;
         if (seen != null && element instanceof Update<?> update && !continues(update, seen)) {
             ready.add(encoding.encodeElement(new Update.Gap<>(seen, Update.GapReason.UNKNOWN_POSITION)));
         }
         lastSeen = null;
         ready.add(encoding.encodeElement(element));
+    }
+
+    private boolean isExcluded(FeedPosition position) {
+        return floor.sequenceNr() > 0
+                && position.epoch() == floor.epoch()
+                && position.sequenceNr() <= floor.sequenceNr();
     }
 
     private static boolean continues(Update<?> update, FeedPosition seen) {

@@ -31,7 +31,7 @@ public final class EventWriter {
     /** The most that a stalled connection holds. The stall timeout applies to each slice, for clients on slow links. */
     private static final int SLICE_BYTES = 16 << 10;
 
-    /** How long a call to the source may keep its thread after the client has gone, before it is interrupted. */
+    /** How long a call that subscribes or requests may keep its thread after the client has gone, before it is interrupted. */
     private static final long MAX_CANCEL_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final EventWriters owner;
@@ -97,7 +97,7 @@ public final class EventWriter {
 
     /** Ends the response without waiting for the client, and interrupts a source that blocks. */
     void abort() {
-        sourceCalls.interrupt(); // First, because it is not meant for the call that then cancels.
+        sourceCalls.interrupt();
         isAborted = true;
         drain();
     }
@@ -267,33 +267,39 @@ public final class EventWriter {
     /** Makes one call, so that a source that always has an event does not keep the thread. */
     private void callSource() {
         int seen = sourceSignals.get();
-        sourceCalls.run(() -> {
-            try {
-                makeDueCall();
-            } catch (Throwable thrown) {
-                endAfter(thrown);
+        try {
+            if (isClosed) {
+                cancel(); // Never interrupted, because the source may be releasing a resource.
+            } else {
+                sourceCalls.run(this::subscribeOrRequest);
             }
-        });
+        } catch (Throwable thrown) {
+            endAfter(thrown);
+        }
         if (sourceSignals.addAndGet(-seen) != 0) {
             owner.pool().execute(this::callSource);
         }
     }
 
-    private void makeDueCall() {
+    private void cancel() {
+        Flow.Subscription source = subscription;
+        unsubscribed = null;
+        subscription = null;
+        try {
+            if (source != null) {
+                source.cancel();
+            }
+        } finally {
+            owner.unregister(this);
+            canceled.complete(null);
+        }
+    }
+
+    private void subscribeOrRequest() {
         Flow.Publisher<ServerSentEvent> events = unsubscribed;
         Flow.Subscription source = subscription;
         unsubscribed = null;
-        if (isClosed) {
-            subscription = null;
-            try {
-                if (source != null) {
-                    source.cancel();
-                }
-            } finally {
-                owner.unregister(this);
-                canceled.complete(null);
-            }
-        } else if (events != null && !isStopping) {
+        if (events != null && !isStopping) {
             events.subscribe(new Receiver());
         } else if (source != null && isRequestDue) {
             isRequestDue = false;

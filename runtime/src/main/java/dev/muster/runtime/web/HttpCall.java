@@ -159,7 +159,9 @@ final class HttpCall {
             sendFailure(thrown, parsed);
             return;
         }
-        send(response, response.body().length > MAX_UNAWAITED_BYTES ? responder::sendAndWait : responder::send);
+        // Quick routes share their threads with the health checks.
+        boolean isAwaited = response.body().length > MAX_UNAWAITED_BYTES && !route().isQuick();
+        send(response, isAwaited ? responder::sendAndWait : responder::send);
     }
 
     /** Runs the route, which may block. Returns null if the client has gone or has been refused. */

@@ -7,6 +7,7 @@ import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
 import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +26,8 @@ final class RouteService implements HttpService {
     private static final int HANDLER_THREADS = 16;
     private static final int MAX_QUEUED_REQUESTS = 256;
 
+    private static final int MIN_QUICK_THREADS = 4;
+
     /** Quick handlers must not block, but health checks should survive some that do. */
     private static final int MAX_QUICK_THREADS = 512;
 
@@ -34,7 +37,7 @@ final class RouteService implements HttpService {
     private final OpenStreams streams;
     private final ThreadPoolExecutor handlers;
     private final ThreadPoolExecutor operatorHandlers;
-    private final ExecutorService quickHandlers;
+    private final AdaptivePool quickHandlers;
 
     /** The responses that {@link #drain} waits for. */
     private final Set<Responder> inProgress = ConcurrentHashMap.newKeySet();
@@ -48,7 +51,7 @@ final class RouteService implements HttpService {
         this.handlers = threads.newFixedPool(threads.named("muster-web-handler"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
         this.operatorHandlers =
                 threads.newFixedPool(threads.named("muster-web-operator"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
-        this.quickHandlers = threads.newElasticPool(threads.named("muster-web-quick"), MAX_QUICK_THREADS);
+        this.quickHandlers = new AdaptivePool("muster-web-quick", MIN_QUICK_THREADS, MAX_QUICK_THREADS, threads);
     }
 
     @Override
@@ -169,6 +172,7 @@ final class RouteService implements HttpService {
 
     /** Interrupts the handlers that are running. */
     void close() {
-        List.of(handlers, operatorHandlers, quickHandlers).forEach(ExecutorService::shutdownNow);
+        List.of(handlers, operatorHandlers).forEach(ExecutorService::shutdownNow);
+        quickHandlers.shutdown();
     }
 }

@@ -129,20 +129,22 @@ public final class ServerSentEvents {
         } catch (IllegalArgumentException malformed) {
             return encode(resumable == null ? source : resumable.after(UNREACHED), null);
         }
-        return resumable != null && mayResumeFrom(resumable, position)
+        return resumable != null && !isBefore(position, floor())
                 ? encode(resumable.after(position), null)
                 : encode(source, position);
     }
 
     /** The client chooses its position, and must not be able to read what the route has excluded. */
-    private static boolean mayResumeFrom(Feed<?> feed, FeedPosition position) {
-        FeedPosition start = feed instanceof PositionedFeed<?> positioned ? positioned.start() : null;
-        return start == null
-                || start.equals(FeedPosition.START)
-                || (start.epoch() == position.epoch() && start.sequenceNr() <= position.sequenceNr());
+    private FeedPosition floor() {
+        FeedPosition start = resumable instanceof PositionedFeed<?> positioned ? positioned.start() : null;
+        return start == null ? FeedPosition.START : start;
+    }
+
+    private static boolean isBefore(FeedPosition position, FeedPosition other) {
+        return position.epoch() == other.epoch() && position.sequenceNr() < other.sequenceNr();
     }
 
     private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, @Nullable FeedPosition lastSeen) {
-        return subscriber -> new EncodingSubscription(subscriber, encoding, lastSeen).start(values);
+        return subscriber -> new EncodingSubscription(subscriber, encoding, lastSeen, floor()).start(values);
     }
 }

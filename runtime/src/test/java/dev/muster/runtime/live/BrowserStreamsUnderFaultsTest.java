@@ -160,6 +160,28 @@ class BrowserStreamsUnderFaultsTest {
         }
     }
 
+    @Test
+    void a_topic_that_starts_after_a_position_resumes_in_a_later_epoch_and_hides_what_precedes_that_position() {
+        try (ApplicationKit app = ApplicationKit.of(application().topics(), 1)) {
+            Topic<Tally.Reached> topic = app.topic("totals", Tally.Reached.class);
+            Recorder<Update<Tally.Reached>> all = Recorder.of(topic);
+            app.settle();
+            for (int total = 1; total <= 3; total++) {
+                app.await(topic.publish(new Tally.Reached(total)));
+            }
+            app.settle();
+            FeedPosition second = all.elements.get(2).position();
+            FeedPosition ofEarlierEpoch = new FeedPosition(second.epoch() ^ 1, 9);
+
+            Browser resumed = new Browser(ServerSentEvents.of(topic.after(ofEarlierEpoch)), second.toString());
+            Browser rewinding = new Browser(ServerSentEvents.of(topic.after(second)), "0");
+            app.settle();
+
+            assertThat(resumed.close()).containsExactly("{\"total\":3}");
+            assertThat(rewinding.close()).containsExactly("{\"total\":3}");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"OVERLOADED, 0", "UNAVAILABLE, 0", "OVERTAKEN, 0", "WRITE_FAILED, 0", "REJECTED, 1", "UNSERIALIZABLE, 1"
     })

@@ -187,6 +187,26 @@ class EventWriterTest {
     }
 
     @Test
+    void a_cancellation_is_not_interrupted() {
+        CountDownLatch canceling = new CountDownLatch(1);
+        CompletableFuture<Boolean> mayFinish = new CompletableFuture<>();
+        CompletableFuture<Boolean> wasInterrupted = new CompletableFuture<>();
+        Peer peer = open();
+        peer.onCancel = () -> {
+            canceling.countDown();
+            mayFinish.join();
+            wasInterrupted.complete(Thread.interrupted());
+        };
+        peer.writer.onDisconnected();
+        await().until(() -> canceling.getCount() == 0);
+
+        writers.abort();
+        mayFinish.complete(true);
+
+        assertThat(wasInterrupted.join()).isFalse();
+    }
+
+    @Test
     void a_subscription_that_arrives_after_a_disconnect_is_canceled() {
         Peer peer = new Peer();
         CompletableFuture<Flow.Subscriber<? super ServerSentEvent>> late = new CompletableFuture<>();
@@ -220,6 +240,7 @@ class EventWriterTest {
         final StringWriter text = new StringWriter();
         final EventWriter writer = writers.create(this);
         volatile Flow.Subscriber<? super ServerSentEvent> subscriber;
+        volatile Runnable onCancel = () -> {};
         volatile boolean isReady = true;
         volatile boolean isReadyAfterWrite = true;
 
@@ -265,6 +286,7 @@ class EventWriterTest {
         @Override
         public void cancel() {
             calls.add("cancel");
+            onCancel.run();
         }
     }
 }

@@ -276,7 +276,7 @@ class WebServerTest {
 
     @Test
     void a_quick_handler_does_not_run_on_an_event_loop() throws Exception {
-        assertThat(get("/thread").body()).isEqualTo("muster-web-quick");
+        assertThat(get("/thread").body()).startsWith("muster-web-quick");
     }
 
     @Test
