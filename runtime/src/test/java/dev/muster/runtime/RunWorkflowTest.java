@@ -10,10 +10,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Outcome;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Wire;
@@ -86,6 +90,11 @@ class RunWorkflowTest {
                 case "child" -> child(Bid.class, Plan.of("ask"));
                 case "child-fails" -> child(Leak.class, Plan.of("call"));
                 case "child-refuses" -> child(Bid.class, Plan.of("plain"));
+                case "branches" -> child(Reserve.class, "plan");
+                case "key-reused" ->
+                    call(key -> failedFuture(
+                            EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.NOT_APPLIED, "secret")));
+                case "built-in" -> ask(Check.class, "new", Check.forget());
                 case "stuck" -> throw new IllegalStateException("broken");
                 default -> pause(ofSeconds(20));
             };
@@ -124,6 +133,28 @@ class RunWorkflowTest {
         }
     }
 
+    private static final class Reserve extends Workflow<Reserve, String> {
+        Reserve() {
+            forEach("reserve", (String plan) -> List.of("supplier"), item -> item, (plan, item) -> refuse("no"));
+        }
+    }
+
+    private static final class Buyer extends DurableEntity<Buyer, String> {
+        record Buy() implements Request<Buyer, Void> {}
+
+        @SuppressWarnings("unchecked") // The class of the request is not accessible.
+        Buyer() {
+            super("");
+            Request<Bid, Plan> run = Bid.run(Plan.of("refuse"));
+            on(
+                    Buy.class,
+                    buy -> save("sent").thenSend(entity(Bid.class, id()), run).thenDone());
+            onRejectedWithCode(
+                    (Class<Request<Bid, Plan>>) run.getClass(),
+                    (sent, rejected) -> save(rejected.outcome().name()).thenDone());
+        }
+    }
+
     private static final String UNDONE_TEXT = "The workflow did not complete, and has been undone.";
     private static final Plan PAID = new Plan("pause", List.of("paid"));
 
@@ -138,6 +169,8 @@ class RunWorkflowTest {
                 .entity(Leak.class, Leak::new)
                 .entity(Order.class, Order::new)
                 .entity(Poll.class, Poll::new)
+                .entity(Reserve.class, Reserve::new)
+                .entity(Buyer.class, Buyer::new)
                 .entity(Lot.class, Lot::new);
     }
 
@@ -377,7 +410,7 @@ class RunWorkflowTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"plain", "child-refuses"})
+    @ValueSource(strings = {"plain", "child-refuses", "branches"})
     void a_refusal_without_a_code_reaches_the_caller(String action) {
         assertThatThrownBy(() -> await(run(action, false, ofMinutes(1)))).hasMessage("no");
     }
@@ -392,6 +425,61 @@ class RunWorkflowTest {
                             rejected -> assertThat(rejected.outcome()).isEqualTo(RequestOutcome.APPLIED));
             app.restart();
         }
+    }
+
+    @Test
+    void an_undone_run_from_an_outbox_has_been_applied() {
+        app.entity(Buyer.class, "1").await(new Buyer.Buy());
+
+        app.advance(ofMinutes(1));
+
+        Object outcome = app.state(Buyer.class, "1");
+        assertThat(outcome).isEqualTo("APPLIED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"key-reused", "built-in"})
+    void a_rejection_that_muster_has_written_does_not_reach_the_caller(String action) {
+        assertThatThrownBy(() -> await(run(action, false, ofMinutes(1)))).hasMessage(UNDONE_TEXT);
+    }
+
+    @Test
+    void the_path_of_a_branch_is_in_the_status_but_not_in_the_rejection() {
+        EntityRef<Reserve> reserve = app.entity(Reserve.class, "1");
+
+        assertThatThrownBy(() -> reserve.await(Reserve.run("plan"))).hasMessage("no");
+        assertThat(reserve.await(Reserve.status()).reason()).isEqualTo("[reserve/supplier] no");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_retry_after_forget_gets_neither_a_second_run_nor_the_erased_plan(boolean joinsOutboxRun) {
+        if (joinsOutboxRun) {
+            app.entity(Order.class, "17").await(Order.start(Plan.of("pause")));
+            app.advance(ofSeconds(1));
+        }
+        OnceRef<Bid> keyed = bid.once("key", app.now());
+        await(keyed.ask(Bid.run(Plan.of("pause")), ofMinutes(1)));
+
+        for (int round = 0; round < 2; round++) {
+            await(bid.ask(Bid.forget(), ofMinutes(1)));
+            assertThatThrownBy(() -> keyed.await(Bid.run(Plan.of("pause")))).isInstanceOf(RequestForgotten.class);
+            app.restart();
+        }
+
+        assertThat(charges).hasSize(1);
+        assertThat(bid.await(Bid.status()).phase()).isEqualTo(Phase.NEW);
+        app.advance(ofMinutes(61));
+        assertThat(app.ids(Bid.class)).isEmpty();
+    }
+
+    @Test
+    void a_new_run_can_reuse_the_id_and_the_key_after_forget() {
+        await(run("pause", true, ofMinutes(1)));
+        bid.await(Bid.forget());
+
+        assertThat(await(run("pause", true, ofMinutes(1)))).isEqualTo(PAID);
+        assertThat(charges).hasSize(2);
     }
 
     @Test
@@ -471,7 +559,7 @@ class RunWorkflowTest {
         kit.advance(ofSeconds(1));
 
         String code = outcome.rejectionCode().orElseThrow();
-        assertThat(outcome.rejection()).contains("[both/" + code + "] " + code);
+        assertThat(outcome.rejection()).contains(code);
     }
 
     private static final class Helpers extends Workflow<Helpers, String> {

@@ -97,7 +97,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
             String childId,
             boolean isUndone,
             String reason,
-            @Nullable String code) implements Request<W, Void> {}
+            @Nullable String code,
+            int textOffset) implements Request<W, Void> {}
 
     /**
      * Aborts a child on behalf of its parent.
@@ -183,7 +184,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
                                 end.childId(),
                                 end.isUndone(),
                                 end.reason(),
-                                Objects.requireNonNullElse(end.code(), "")));
+                                Objects.requireNonNullElse(end.code(), ""),
+                                end.textOffset()));
         addHandler(UndoChild.class, undo -> runner.repairs().onUndoByParent(undo.reason(), undo.mayComplete()));
         addHandler(ReleaseChild.class, request -> runner.onReleasedByParent());
         addHandler(Forget.class, request -> runner.onForget());
@@ -339,6 +341,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Returns a request that erases a finished workflow, after which its id can be reused. The request is rejected if
      * the workflow has not finished. See also {@link #forgetAfter}.
+     *
+     * <p>If a {@link #run} with an idempotency key may still be retried, the id and a timestamp stay for an hour, so
+     * that the retry fails with {@link RequestForgotten} instead of running the workflow again.
      */
     public static <W extends Workflow<W, P>, P> Request<W, Void> forget() {
         return new Forget<>();
@@ -792,8 +797,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
-        public Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason, String code) {
-            return new ChildEnded<W, P>(childId, isUndone, reason, code);
+        public Request<W, Void> createChildEndedRequest(
+                String childId, boolean isUndone, String reason, String code, int textOffset) {
+            return new ChildEnded<W, P>(childId, isUndone, reason, code, textOffset);
         }
 
         @Override

@@ -186,7 +186,7 @@ class WorkflowSignalsTest {
                 List.of(),
                 List.of("note"));
         flow.kit.restartFromState(
-                new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress, null, null, null, null, false));
+                new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress, null, null, null, null, false, 0));
 
         quotes.last().complete("9");
 

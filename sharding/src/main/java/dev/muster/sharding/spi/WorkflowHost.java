@@ -52,7 +52,8 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
     Request<W, ?> createResultRequest();
 
     /** Creates the request with which a child reports its end to its parent. */
-    Request<W, Void> createChildEndedRequest(String childId, boolean isUndone, String reason, String code);
+    Request<W, Void> createChildEndedRequest(
+            String childId, boolean isUndone, String reason, String code, int textOffset);
 
     /** Creates the request with which a parent makes a running or completed child compensate. */
     Request<W, Void> createUndoChildRequest(String reason, boolean mayComplete);

@@ -22,7 +22,7 @@ public interface WorkflowRuntime<P> {
 
         Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected);
 
-        Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code);
+        Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code, int textOffset);
     }
 
     /** Handles the interventions of an operator or a parent. */

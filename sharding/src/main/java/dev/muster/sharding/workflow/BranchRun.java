@@ -27,6 +27,8 @@ final class BranchRun<P> extends StepRun<P> {
     /** Not stored, because the step adopts a failure in the same transition. */
     private String rejectionCode = "";
 
+    private int rejectionTextOffset;
+
     /** The step to which a branch belongs. Its turn tells the branches of different steps and passes apart. */
     record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
 
@@ -141,7 +143,12 @@ final class BranchRun<P> extends StepRun<P> {
         return rejectionCode;
     }
 
-    void setRejectionCode(String code) {
+    int rejectionTextOffset() {
+        return rejectionTextOffset;
+    }
+
+    void setRejection(String code, int textOffset) {
+        rejectionTextOffset = textOffset;
         rejectionCode = code;
     }
 }

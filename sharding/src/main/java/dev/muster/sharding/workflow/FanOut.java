@@ -120,7 +120,7 @@ final class FanOut<P> {
         for (BranchRun<P> branch : active) {
             if (!saga.isFailing() && branch.saga().isFailing()) {
                 SagaHistory.Failure failure = branch.saga().failure();
-                transition.onStepFailedBy(branch);
+                transition.onStepFailedBy(branch, describe(branch, "").length());
                 saga.fail(failure.cause(), describe(branch, failure.reason()), context.nowMillis());
             }
         }

@@ -131,7 +131,7 @@ public final class ServiceCallAttempt {
         Result result = cause == null
                 ? Result.success(value)
                 : cause instanceof RequestRejected rejected
-                        ? Result.rejection(rejected.code().orElse(""), reason)
+                        ? Result.rejection(WorkflowRejections.codeForCaller(rejected), reason)
                         : null;
         if (cause == null) {
             success.complete(true);

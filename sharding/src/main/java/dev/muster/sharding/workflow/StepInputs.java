@@ -217,7 +217,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         String key = run.idempotencyKey();
         String rejection = result.rejectionReason();
         if (rejection != null) {
-            transition.noteRejection(run, WorkflowRejections.codeOrDefault(result.rejectionCode()));
+            transition.noteRejection(run, result.rejectionCode());
             saga.onStepRejected(progress.turn(), rejection, context.nowMillis());
             context.runAfterCommit(() -> context.stepResults().remove(key));
             return true;
@@ -302,14 +302,15 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         }
         // A child that cannot start quotes the exception.
         transition.noteRejection(
-                run, tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX) ? "" : WorkflowRejections.codeOrDefault(code));
+                run,
+                tag.endsWith(BranchRun.CHILD_COMMAND_SUFFIX) ? "" : WorkflowRejections.codeForCaller(code, reason));
         run.saga().onStepRejected(run.progress().turn(), reason, context.nowMillis());
         return transition.toWrite().thenDone();
     }
 
     /** Handles the report of a child that has completed or has been undone. */
     @Override
-    public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code) {
+    public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code, int textOffset) {
         BranchRun<P> branch = transition.activeBranches().stream()
                 .filter(candidate ->
                         candidate.hasChild() && candidate.child().id().equals(childId))
@@ -324,7 +325,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done(); // The child completed before the request to undo it arrived.
         }
         if (isUndone && !isCompensation) {
-            transition.noteRejection(branch, code);
+            transition.noteRejection(branch, code, textOffset);
             branch.saga().failWithoutEffect(UndoContext.Cause.REFUSED, reason, context.nowMillis());
         } else if (!isCompensation && branch.definition().hasKeepFunction()) {
             transition.fetchChildResult(branch);

@@ -50,7 +50,7 @@ public final class StepResults {
             return rejectionReason;
         }
 
-        /** Returns the code of the rejection, or an empty string. */
+        /** Returns the code of the rejection, or an empty string if its reason is not meant for the caller. */
         public String rejectionCode() {
             return rejectionCode;
         }

@@ -56,6 +56,7 @@ final class Transition<P> {
     private boolean repeatsReport;
     private boolean isSkipped;
     private String rejectionCode;
+    private int rejectionTextOffset;
 
     /** Every branch that was in progress at some point of this transition, in the order of their start. */
     private final List<BranchRun<P>> branches = new ArrayList<>();
@@ -71,6 +72,7 @@ final class Transition<P> {
         this.main = new MainRun<>(context, before);
         this.plan = before.currentPlan();
         this.rejectionCode = before.rejectionCode();
+        this.rejectionTextOffset = before.rejectionTextOffset();
         this.standingBranches = new StandingBranches<>(context, before.currentDecisions());
         this.pinnedPlans = new PinnedPlans(before.currentDecisions().pinnedPlans());
         main.saga().setLookahead(this::lookAhead);
@@ -155,18 +157,25 @@ final class Transition<P> {
      * @param code empty if the reason is not meant for the caller
      */
     void noteRejection(StepRun<P> run, String code) {
+        noteRejection(run, code, 0);
+    }
+
+    /** Like {@link #noteRejection(StepRun, String)}, for a reason whose first characters are paths of branches. */
+    void noteRejection(StepRun<P> run, String code, int textOffset) {
         if (run.progress().phase() != SagaPhase.RUNNING || run.saga().isFailing()) {
             return;
         }
         if (run instanceof BranchRun<P> branch) {
-            branch.setRejectionCode(code);
+            branch.setRejection(code, textOffset);
         } else {
             rejectionCode = code;
+            rejectionTextOffset = textOffset;
         }
     }
 
-    /** Notes that the failure of this branch becomes that of the step. */
-    void onStepFailedBy(BranchRun<P> branch) {
+    /** Notes that the failure of this branch becomes that of the step, after a prefix of the given length. */
+    void onStepFailedBy(BranchRun<P> branch, int prefixLength) {
+        rejectionTextOffset = prefixLength + branch.rejectionTextOffset();
         rejectionCode = branch.rejectionCode();
     }
 
@@ -391,7 +400,7 @@ final class Transition<P> {
         }
         WorkflowState<P> after = (plan == null ? before : before.withPlan(plan))
                 .withSaga(saga, decisions(pinnedPlans))
-                .withRejectionCode(rejectionCode);
+                .withRejection(rejectionCode, rejectionTextOffset);
         return new TransitionWriter<>(this, after).prepareWrite();
     }
 

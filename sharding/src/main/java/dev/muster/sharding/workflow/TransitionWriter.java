@@ -144,7 +144,11 @@ final class TransitionWriter<P> {
     private Request<?, ?> reportToParent(WorkflowStatus status) {
         Function<String, Request<?, ?>> withCode = code -> context.host()
                 .createChildEndedRequest(
-                        context.name().id(), status.phase() == WorkflowStatus.Phase.UNDONE, status.reason(), code);
+                        context.name().id(),
+                        status.phase() == WorkflowStatus.Phase.UNDONE,
+                        status.reason(),
+                        code,
+                        code.isEmpty() ? 0 : after.rejectionTextOffset());
         Request<?, ?> report = withCode.apply(after.rejectionCode());
         try {
             OutboxTarget.of(context.host().self())

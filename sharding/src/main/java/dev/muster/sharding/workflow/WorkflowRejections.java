@@ -1,17 +1,24 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.regex.Pattern;
 
 /** The rejections with a code that a workflow's built-in requests can get. */
 final class WorkflowRejections {
     private static final String PLAN_MISMATCH = "plan-mismatch";
     private static final String UNDONE = "workflow-undone";
+
+    /** Matches a workflow's own rejections that have no code. Earlier releases send them too, so only the text tells. */
+    private static final Pattern BUILT_IN_REASON = Pattern.compile(": WorkflowStatus\\[phase="
+            + "|] (cannot store (its plan:|the signal for \\[)|is waiting for the result of the step \\[)");
 
     private WorkflowRejections() {}
 
@@ -29,6 +36,22 @@ final class WorkflowRejections {
         return code.isEmpty() ? UNDONE : code;
     }
 
+    /** Returns the code to store for the rejection of a call, or an empty string if Muster has written its reason. */
+    static String codeForCaller(RequestRejected rejected) {
+        return rejected.reason() == FailureReason.REJECTED
+                ? codeForCaller(rejected.code().orElse(""), String.valueOf(rejected.getMessage()))
+                : "";
+    }
+
+    /** Returns the code to store for an entity's rejection, or an empty string if Muster has written its reason. */
+    static String codeForCaller(String code, String reason) {
+        boolean isBuiltIn = code.equals(PLAN_MISMATCH)
+                || code.equals(WorkflowRuntime.UNKNOWN_CODE)
+                || FailureCodec.isUndeliveredReason(reason)
+                || BUILT_IN_REASON.matcher(reason).find();
+        return isBuiltIn ? "" : codeOrDefault(code);
+    }
+
     /**
      * Only a reason that is stored with a code was written for the caller. Any other may quote an exception, even that of
      * a refused step, which can be a child's.
@@ -36,7 +59,7 @@ final class WorkflowRejections {
     static BehaviorOutput.Reject undone(WorkflowState<?> state) {
         WorkflowState.Rejection rejection = state.rejection();
         return rejection != null && rejection.reason().equals(state.progress().undoBecause())
-                ? new BehaviorOutput.Reject(rejection.code(), rejection.reason(), true)
+                ? new BehaviorOutput.Reject(rejection.code(), rejection.text(), true)
                 : new BehaviorOutput.Reject(UNDONE, "The workflow did not complete, and has been undone.", true);
     }
 }

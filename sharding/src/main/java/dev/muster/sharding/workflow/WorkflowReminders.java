@@ -41,7 +41,7 @@ public final class WorkflowReminders<P> {
     private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
     /** Covers the longest ask, whose request Muster resends by itself if the workflow moves. */
-    private static final Duration MIN_RETENTION_FOR_RETRIES = Duration.ofHours(1);
+    static final Duration MIN_RETENTION_FOR_RETRIES = Duration.ofHours(1);
 
     /** A watch skips to the newest reply, so it would miss an end that is erased between two of its polls. */
     private static final Duration MIN_RETENTION_FOR_WATCHES = Duration.ofSeconds(5);

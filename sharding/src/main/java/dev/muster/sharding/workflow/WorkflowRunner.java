@@ -13,6 +13,7 @@ import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.TaggedReplyHandler;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.spi.WorkflowHost;
@@ -48,6 +49,9 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
 
     /** Null until the entity's host has attached the instance. */
     private @Nullable WorkflowContext<P> context;
+
+    /** The first-attempt time of the {@code run} whose handler is about to be called, or 0 if it has no key. */
+    private long admittedRunMillis;
 
     private WorkflowRunner(EntityBehavior behavior, WorkflowHost<?, P> host, WorkflowDefinition<P> definition) {
         this.behavior = behavior;
@@ -124,19 +128,36 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
+    public boolean admitKeyedRequest(Object request, long firstTriedMillis) {
+        if (!(request instanceof WorkflowStart<?> start && start.waitsForEnd())) {
+            return true;
+        }
+        WorkflowState<P> state = context().storedState();
+        if (state.plan() == null && state.keyedRunMillis() != 0 && firstTriedMillis <= state.keyedRunMillis()) {
+            return false;
+        }
+        admittedRunMillis = firstTriedMillis;
+        return true;
+    }
+
+    @Override
     public Effect<P> onRun(P plan) {
+        long firstTriedMillis = admittedRunMillis;
+        admittedRunMillis = 0;
         WorkflowState<P> state = context().storedState();
         P initialPlan = state.plan();
         if (initialPlan == null) {
-            return thenAwaitOutcome(start(initialStateOf(plan).keptForRetries(), null));
+            return thenAwaitOutcome(start(initialStateOf(plan).keptForRetries(firstTriedMillis), null));
         } else if (!isSamePlan(initialPlan, plan)) {
             return WorkflowRejections.planMismatch(context().name());
-        } else if (state.isFinished()) {
+        }
+        boolean isRecorded = firstTriedMillis <= state.keyedRunMillis();
+        if (isRecorded && state.isFinished()) {
             return replyWith(outcomeOf(state));
-        } else if (state.isKeptForRetries()) {
+        } else if (isRecorded && state.isKeptForRetries()) {
             return replyLater(context().runWaiters());
         }
-        return thenAwaitOutcome(host.prepareSave(state.keptForRetries()));
+        return thenAwaitOutcome(host.prepareSave(state.keptForRetries(firstTriedMillis)));
     }
 
     @SuppressWarnings("unchecked") // The behavior does not send an output as the reply, but performs it.
@@ -274,11 +295,31 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         WorkflowState<P> state = context().storedState();
         boolean isStored = state != initialState || context().signals().contains(WorkflowReminders.ERASURE_REMINDER);
         if (WorkflowReminders.isErasable(state) || (isStored && state.plan() == null)) {
-            return host.prepareErase().thenDone();
+            return mayGetRetriedRun(state)
+                    ? leaveTombstone(state)
+                    : host.prepareErase().thenDone();
         }
         return new Effect.Reject<>(context().name()
                 + (status().isOver() ? " may still be undone by its parent: " : " has not finished yet: ")
                 + status());
+    }
+
+    private boolean mayGetRetriedRun(WorkflowState<P> state) {
+        long lastMillis = Math.max(
+                state.keyedRunMillis(),
+                state.isKeptForRetries() ? state.progress().sinceMillis() : 0);
+        return state.keyedRunMillis() != 0
+                && context().nowMillis() - lastMillis < WorkflowReminders.MIN_RETENTION_FOR_RETRIES.toMillis();
+    }
+
+    /** Erases everything but the time by which {@link #admitKeyedRequest} recognizes a retry. */
+    private Effect<Void> leaveTombstone(WorkflowState<P> state) {
+        return host.prepareSave(state.toTombstone())
+                .remind(
+                        DeliveryState.TOMBSTONE_REMINDER,
+                        WorkflowReminders.MIN_RETENTION_FOR_RETRIES,
+                        host.createWakeupRequest(EXPIRY_TURN))
+                .thenDone();
     }
 
     @Override

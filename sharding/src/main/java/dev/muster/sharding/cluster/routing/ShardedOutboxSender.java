@@ -12,6 +12,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.PendingAsk;
@@ -37,7 +38,7 @@ public final class ShardedOutboxSender implements OutboxSender {
     public CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
         if (directory.isRetired(message.to().type())) {
             return CompletableFuture.failedFuture(
-                    new RequestRejected("the entity type " + message.to().type() + " is retired"));
+                    new RequestRejected(FailureCodec.retiredReason(message.to().type())));
         }
         try {
             EntityGateway gateway = requireGateway(message.to());

@@ -147,6 +147,13 @@ public final class DeliveryTracker {
             String text = delivery.label() + " received the idempotency key [" + key.text()
                     + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute";
             delivery.replyTo().replyEncoded(FailureCodec.keyFromTheFuture(text));
+        } else if (!handlers.admitKeyedRequest(request, key.firstTriedMillis())) {
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label()
+                                    + " has been erased since the first attempt with the idempotency key [" + key.text()
+                                    + "], so it is not known whether this request has run");
         } else {
             currentInput = new IdempotentRequest(key, request.getClass());
             return false;
@@ -243,7 +250,9 @@ public final class DeliveryTracker {
             throw new ReleaseMismatchException(
                     "a member runs a release that does not support thenSend(...) and reminders");
         }
-        if (!behavior.pendingDeliveryEntries().isEmpty()) {
+        if (DeliveryState.hasTombstone(entries)) {
+            requireErasable();
+        } else if (!behavior.pendingDeliveryEntries().isEmpty()) {
             requireReminderLimit(entries);
             requireOutboxCapacity(entries, isFromCaller, nowMillis);
         }

@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
@@ -341,8 +342,8 @@ public final class EntityBehavior {
      * registered.
      */
     public @Nullable List<BehaviorOutput> receiveRejection(
-            String tag, Object message, @Nullable String code, String reason) {
-        return runResponseHandler(message, handlers.findRejectionHandler(tag, message, code, reason));
+            String tag, Object message, @Nullable String code, String reason, RequestOutcome outcome) {
+        return runResponseHandler(message, handlers.findRejectionHandler(tag, message, code, reason, outcome));
     }
 
     private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {

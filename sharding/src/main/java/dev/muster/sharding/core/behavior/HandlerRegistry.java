@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.Reminders;
@@ -155,7 +156,8 @@ public final class HandlerRegistry {
 
     /** Returns the handler for the rejection of an outbox message, bound to its arguments, or null if there is none. */
     @Nullable
-    Supplier<Effect<?>> findRejectionHandler(String tag, Object message, @Nullable String code, String reason) {
+    Supplier<Effect<?>> findRejectionHandler(
+            String tag, Object message, @Nullable String code, String reason, RequestOutcome outcome) {
         TaggedReplyHandler tagged = findTaggedHandler(tag);
         if (tagged != null) {
             return () -> tagged.onRejected(tag, code, reason);
@@ -164,7 +166,8 @@ public final class HandlerRegistry {
         return handler == null
                 ? null
                 : () -> handler.apply(
-                        message, code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason));
+                        message,
+                        code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason, outcome));
     }
 
     /**
@@ -180,6 +183,13 @@ public final class HandlerRegistry {
         return responseHandlers != null
                 && responseHandlers.tagged != null
                 && responseHandlers.tagged.isRepeatedStart(request);
+    }
+
+    /** See {@link TaggedReplyHandler#admitKeyedRequest}. */
+    boolean admitKeyedRequest(Object request, long firstTriedMillis) {
+        return responseHandlers == null
+                || responseHandlers.tagged == null
+                || responseHandlers.tagged.admitKeyedRequest(request, firstTriedMillis);
     }
 
     List<DeliveryEntry> entriesForStoredReply() {

@@ -44,4 +44,11 @@ public interface TaggedReplyHandler {
 
     /** Returns whether a request is a start with the plan that is stored, as this release reads it. */
     boolean isRepeatedStart(Object request);
+
+    /**
+     * Called just before the handler of a request with an idempotency key.
+     *
+     * @return false if the request may have run before an erasure, so that its handler must not run
+     */
+    boolean admitKeyedRequest(Object request, long firstTriedMillis);
 }

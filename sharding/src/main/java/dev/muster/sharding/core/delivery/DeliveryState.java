@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class DeliveryState {
+    /**
+     * Names the reminder that removes what an erased process has left behind. The write that sets it is the erasure,
+     * so it waits like one, and drops the earlier replies and reminders.
+     */
+    public static final String TOMBSTONE_REMINDER = "muster: process tombstone";
+
     private final ReplyRetention retention;
     private final long seed;
     private final int maxSenders;
@@ -51,8 +57,25 @@ public final class DeliveryState {
         this.maxSenders = maxSenders;
     }
 
+    /** Returns whether the entries set the {@link #TOMBSTONE_REMINDER}. */
+    public static boolean hasTombstone(List<DeliveryEntry> entries) {
+        for (DeliveryEntry entry : entries) {
+            if (entry instanceof Reminder reminder && reminder.name().equals(TOMBSTONE_REMINDER)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Applies a stored record. Records must be applied in the order in which they were written. */
     public void apply(DeliveryRecord deliveryRecord) {
+        if (hasTombstone(deliveryRecord.entries())) {
+            replies = null;
+            reminders = null;
+            if (inbox != null) {
+                inbox.stopDraining();
+            }
+        }
         if (deliveryRecord.evictedBeforeMillis() != 0
                 || !deliveryRecord.replies().isEmpty()) {
             StoredReplies current = replies == null ? new StoredReplies(retention) : replies;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -154,7 +155,9 @@ final class MessageRelay {
                                 rejection instanceof RequestRejected rejected
                                         ? rejected.code().orElse(null)
                                         : null,
-                                String.valueOf(rejection.getMessage())));
+                                String.valueOf(rejection.getMessage()),
+                                rejection instanceof RequestRejected rejected
+                                        && rejected.outcome() == RequestOutcome.APPLIED));
     }
 
     /** Returns the rejection of a discarded message in the form in which it is stored while its handler is blocked. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -87,7 +88,13 @@ final class ReminderRunner {
                         ? behavior.receiveReply(
                                 message.tag(), sent, typeContext.outboxSender().decodeReply(message, answer.value()))
                         : behavior.receiveRejection(
-                                message.tag(), sent, FailureCodec.decodeCode(answer.value()), answer.text()));
+                                message.tag(),
+                                sent,
+                                FailureCodec.decodeCode(answer.value()),
+                                answer.text(),
+                                FailureCodec.isApplied(answer.value())
+                                        ? RequestOutcome.APPLIED
+                                        : RequestOutcome.NOT_APPLIED));
         return outputs == null ? behavior.storeDeliveryState() : outputs;
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -16,7 +17,7 @@ import org.slf4j.Logger;
  */
 public final class RepairCommand {
     /** The reason that the sender's {@code onRejected} handler receives for a discarded message. */
-    static final String DISCARD_REASON = "discarded by an operator";
+    static final String DISCARD_REASON = FailureCodec.DISCARDED;
 
     private static final Logger LOG = OneLineLogger.of(RepairCommand.class);
 

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
@@ -105,7 +106,8 @@ final class RepairRunner {
         return instance.observeHandler(
                 ReplyRunner.Answer.class,
                 message.trace(),
-                () -> behavior.receiveRejection(message.tag(), request, null, RepairCommand.DISCARD_REASON));
+                () -> behavior.receiveRejection(
+                        message.tag(), request, null, RepairCommand.DISCARD_REASON, RequestOutcome.NOT_APPLIED));
     }
 
     private void discardReminder(

@@ -96,7 +96,8 @@ final class ReplyRunner {
                 relay,
                 outcome,
                 message,
-                request -> instance.behavior().receiveRejection(message.tag(), request, code, reason))) {
+                request -> instance.behavior()
+                        .receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
             LOG.warn(
                     "{} has rejected the message [{}] from {}: [{}]; {}",
                     message.to(),

@@ -72,7 +72,23 @@ public final class FailureCodec {
         }
     }
 
+    /** The reason with which an outbox message is rejected when an operator discards it. */
+    public static final String DISCARDED = "discarded by an operator";
+
+    private static final String RETIRED_START = "the entity type ";
+    private static final String RETIRED_END = " is retired";
+
     private FailureCodec() {}
+
+    /** Returns the reason with which an outbox message to a retired entity type is rejected. */
+    public static String retiredReason(String typeName) {
+        return RETIRED_START + typeName + RETIRED_END;
+    }
+
+    /** Returns whether Muster has rejected an outbox message with this reason in place of its receiver. */
+    public static boolean isUndeliveredReason(String reason) {
+        return reason.equals(DISCARDED) || (reason.startsWith(RETIRED_START) && reason.endsWith(RETIRED_END));
+    }
 
     /** Encodes a handler's rejection. */
     public static EncodedReply rejected(@Nullable String code, String text) {

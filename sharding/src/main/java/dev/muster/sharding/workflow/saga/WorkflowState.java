@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
  * @param rejection null unless a rejection that was written for the caller has failed the current step or aborted the workflow
  * @param isKeptForRetries whether a caller has waited with a request that would start the erased workflow again
+ * @param keyedRunMillis the latest first-attempt time of a {@code run} with an idempotency key, or 0 if there was none
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(
@@ -32,19 +33,26 @@ public record WorkflowState<P>(
         @Nullable SagaHistory history,
         @Nullable Decisions decisions,
         @Nullable Rejection rejection,
-        boolean isKeptForRetries)
+        boolean isKeptForRetries,
+        long keyedRunMillis)
         implements ProcessState {
     /**
      * The code of the history's failure. It is stored at the top level, because an earlier version of Muster can
      * preserve only such components during a rollout.
      *
      * @param reason identifies the failure, which an earlier version may replace without updating the code
+     * @param textOffset the length of the paths of branches with which the reason begins
      */
     @Wire("Workflow.Rejection")
-    public record Rejection(String code, String reason) {}
+    public record Rejection(String code, String reason, int textOffset) {
+        /** Returns the reason as the application has written it. */
+        public String text() {
+            return reason.substring(Math.min(textOffset, reason.length()));
+        }
+    }
 
     public static <P> WorkflowState<P> notStarted() {
-        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false);
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, 0);
     }
 
     /** Returns the plan including the results of steps, or null before the start. */
@@ -112,7 +120,8 @@ public record WorkflowState<P>(
     }
 
     public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
-        return new WorkflowState<>(initialPlan, null, startMillis, progress, flow, null, null, null, false);
+        return new WorkflowState<>(
+                initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis);
     }
 
     /** Returns a copy with the given plan. The initial plan is not stored twice. */
@@ -126,11 +135,29 @@ public record WorkflowState<P>(
                 history,
                 decisions,
                 rejection,
-                isKeptForRetries);
+                isKeptForRetries,
+                keyedRunMillis);
     }
 
-    public WorkflowState<P> keptForRetries() {
-        return new WorkflowState<>(plan, changed, startedMillis, progress, flow, history, decisions, rejection, true);
+    /** Returns what remains of an erased workflow while a {@code run} with an idempotency key may still be retried. */
+    public WorkflowState<P> toTombstone() {
+        return new WorkflowState<>(
+                null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, keyedRunMillis);
+    }
+
+    /** Returns a copy that records a {@code run}, whose first-attempt time is 0 if it has no idempotency key. */
+    public WorkflowState<P> keptForRetries(long firstTriedMillis) {
+        return new WorkflowState<>(
+                plan,
+                changed,
+                startedMillis,
+                progress,
+                flow,
+                history,
+                decisions,
+                rejection,
+                true,
+                Math.max(keyedRunMillis, firstTriedMillis));
     }
 
     /** Returns the code of the rejection that has caused the current failure, or an empty string. */
@@ -141,14 +168,28 @@ public record WorkflowState<P>(
                 : "";
     }
 
+    /** Returns the {@link Rejection#textOffset} that belongs to {@link #rejectionCode}. */
+    public int rejectionTextOffset() {
+        return rejection == null ? 0 : rejection.textOffset();
+    }
+
     /** Returns a copy in which the current failure has this code, provided that it is a rejection. */
-    public WorkflowState<P> withRejectionCode(String code) {
+    public WorkflowState<P> withRejection(String code, int textOffset) {
         SagaHistory.Failure failure = historyOrEmpty().failure();
         Rejection next = code.isEmpty() || failure == null || failure.cause() != UndoContext.Cause.REFUSED
                 ? null
-                : new Rejection(code, failure.reason());
+                : new Rejection(code, failure.reason(), textOffset);
         return new WorkflowState<>(
-                plan, changed, startedMillis, progress, flow, history, decisions, next, isKeptForRetries);
+                plan,
+                changed,
+                startedMillis,
+                progress,
+                flow,
+                history,
+                decisions,
+                next,
+                isKeptForRetries,
+                keyedRunMillis);
     }
 
     /**
@@ -166,7 +207,8 @@ public record WorkflowState<P>(
                 saga.history(),
                 newDecisions,
                 rejection,
-                isKeptForRetries);
+                isKeptForRetries,
+                keyedRunMillis);
     }
 
     /**
