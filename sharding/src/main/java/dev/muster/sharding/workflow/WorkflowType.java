@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.schema.EntitySchema;
@@ -54,7 +55,7 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
 
     @Override
     public boolean ownsReminder(String name) {
-        return name.startsWith(REMINDER_PREFIX);
+        return name.startsWith(REMINDER_PREFIX) || name.equals(DeliveryState.TOMBSTONE_REMINDER);
     }
 
     @Override
