@@ -26,6 +26,7 @@ import java.time.Duration;
  * @param restartBackoff how long an entity stays down after repeated failures
  * @param heldMessages how many messages a node buffers for shards of this type whose owner is unknown. From 1 to
  *     10,000,000; the default is 100,000
+ * @param groupCommit whether queued requests commit their writes together; off by default. See {@link #withGroupCommit}
  */
 public record EntitySettings(
         PassivationSettings passivation,
@@ -34,7 +35,8 @@ public record EntitySettings(
         Remember remember,
         Duration stopDeadline,
         RestartBackoff restartBackoff,
-        int heldMessages) {
+        int heldMessages,
+        boolean groupCommit) {
     /**
      * Validates the settings.
      *
@@ -44,6 +46,18 @@ public record EntitySettings(
         requireBetween("askTimeout", askTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         requireBetween("stopDeadline", stopDeadline, Duration.ofMillis(100), Duration.ofHours(1));
         requireBetween("heldMessages", heldMessages, 1, 10_000_000);
+    }
+
+    /** Creates settings without group commit. */
+    public EntitySettings(
+            PassivationSettings passivation,
+            SnapshotSettings snapshots,
+            Duration askTimeout,
+            Remember remember,
+            Duration stopDeadline,
+            RestartBackoff restartBackoff,
+            int heldMessages) {
+        this(passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, false);
     }
 
     /**
@@ -63,7 +77,8 @@ public record EntitySettings(
 
     /** Returns a copy with all passivation settings replaced. The default is {@link PassivationSettings#defaults()}. */
     public EntitySettings withPassivation(PassivationSettings value) {
-        return new EntitySettings(value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages);
+        return new EntitySettings(
+                value, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
     }
 
     /**
@@ -97,7 +112,8 @@ public record EntitySettings(
 
     /** Returns a copy with all snapshot settings replaced. The default is {@link SnapshotSettings#defaults()}. */
     public EntitySettings withSnapshots(SnapshotSettings value) {
-        return new EntitySettings(passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages);
+        return new EntitySettings(
+                passivation, value, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
     }
 
     /**
@@ -133,7 +149,7 @@ public record EntitySettings(
      */
     public EntitySettings withAskTimeout(Duration timeout) {
         return new EntitySettings(
-                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages);
+                passivation, snapshots, timeout, remember, stopDeadline, restartBackoff, heldMessages, groupCommit);
     }
 
     /**
@@ -143,7 +159,8 @@ public record EntitySettings(
      * @param mode must be the same on all nodes; the default is {@link Remember#NOTHING}
      */
     public EntitySettings withRemember(Remember mode) {
-        return new EntitySettings(passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages);
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, mode, stopDeadline, restartBackoff, heldMessages, groupCommit);
     }
 
     /**
@@ -153,7 +170,8 @@ public record EntitySettings(
      * @param deadline from 100 ms to 1 hour; the default is 10 s
      */
     public EntitySettings withStopDeadline(Duration deadline) {
-        return new EntitySettings(passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages);
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, remember, deadline, restartBackoff, heldMessages, groupCommit);
     }
 
     /**
@@ -165,7 +183,8 @@ public record EntitySettings(
      */
     public EntitySettings withRestartBackoff(Duration minBackoff, Duration maxBackoff) {
         RestartBackoff value = new RestartBackoff(minBackoff, maxBackoff);
-        return new EntitySettings(passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages);
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, remember, stopDeadline, value, heldMessages, groupCommit);
     }
 
     /**
@@ -177,7 +196,21 @@ public record EntitySettings(
      */
     public EntitySettings withHeldMessages(int maxMessages) {
         return new EntitySettings(
-                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages);
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, maxMessages, groupCommit);
+    }
+
+    /**
+     * Returns a copy with group commit, for event-sourced and durable entities that get many requests at once. The
+     * requests that have queued during one write are handled in order, each against the state that the one before it has
+     * left, and their writes commit together. It has no effect on other entities or on workflows.
+     *
+     * <p>Replies, rejections, messages, timers, pipes, {@code thenRun} actions and live updates still wait for the
+     * commit. Handlers and reply functions, however, see state that may never commit, so they must not pass it on by
+     * other means. For the same reason, the entity cannot wait for the reply of another entity; use {@code pipe}.
+     */
+    public EntitySettings withGroupCommit() {
+        return new EntitySettings(
+                passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, true);
     }
 
     static void requireBetween(String name, Duration value, Duration min, Duration max) {

@@ -37,7 +37,8 @@ class EntitySettingsTest {
 
     @Test
     void each_value_can_be_set_alone() {
-        EntitySettings settings = DEFAULTS.withPassivateAfter(Duration.ofSeconds(1))
+        EntitySettings settings = DEFAULTS.withGroupCommit()
+                .withPassivateAfter(Duration.ofSeconds(1))
                 .withCapacity(2)
                 .withEvictionOrder(EvictionOrder.LEAST_FREQUENTLY_USED)
                 .withSnapshotEvery(3)
@@ -56,7 +57,8 @@ class EntitySettingsTest {
                         Remember.ENTITIES,
                         Duration.ofSeconds(5),
                         new RestartBackoff(Duration.ofSeconds(6), Duration.ofSeconds(7)),
-                        8));
+                        8,
+                        true));
     }
 
     @Test

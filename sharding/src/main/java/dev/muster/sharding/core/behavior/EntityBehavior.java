@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,7 @@ public final class EntityBehavior {
     private @Nullable PendingWrite pendingWrite;
 
     private boolean hasBeenWatched;
+    private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
@@ -168,7 +170,7 @@ public final class EntityBehavior {
         return id;
     }
 
-    /** Returns the last committed state. */
+    /** Returns the state after the last accepted write. */
     public Object state() {
         if (id == null) {
             throw calledInConstructorError("state()");
@@ -231,7 +233,12 @@ public final class EntityBehavior {
 
     /** Runs the handler of a request that has no idempotency key, and returns its outputs. */
     public List<BehaviorOutput> receive(Object request) {
-        return commitIfEmpty(runUserCode(() -> interpret(runHandler(request))));
+        return commitIfEmpty(receiveWithoutCommit(request));
+    }
+
+    /** Like {@link #receive}, but leaves {@link #commitIfEmpty} to the host. */
+    public List<BehaviorOutput> receiveWithoutCommit(Object request) {
+        return runUserCode(() -> interpret(runHandler(request)));
     }
 
     /**
@@ -396,11 +403,15 @@ public final class EntityBehavior {
     }
 
     /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */
-    private List<BehaviorOutput> commitIfEmpty(List<BehaviorOutput> outputs) {
-        boolean isEmpty = pendingWrite != null
+    public List<BehaviorOutput> commitIfEmpty(List<BehaviorOutput> outputs) {
+        return isEmptyWrite(outputs) ? onWriteCommitted() : outputs;
+    }
+
+    /** Returns whether the outputs of a request without a key are a write that has nothing to store. */
+    public boolean isEmptyWrite(List<BehaviorOutput> outputs) {
+        return pendingWrite != null
                 && pendingWrite.deliveryEntries().isEmpty()
                 && outputs.get(0) instanceof BehaviorOutput.StoreDeliveryState;
-        return isEmpty ? onWriteCommitted() : outputs;
     }
 
     /** Rejects the current request without running its handler, and stores the rejection as its reply. */
@@ -413,26 +424,44 @@ public final class EntityBehavior {
      * {@code thenRun} actions requested, then the reply, then the failure of an action if one threw.
      */
     public List<BehaviorOutput> onWriteCommitted() {
-        PendingWrite committedWrite = requirePendingWrite();
-        state = committedWrite.nextState();
+        return completeWrite(acceptWrite());
+    }
+
+    /**
+     * Makes the pending write's state the entity's state, and computes the reply. The next input can then be handled,
+     * but the result must be held until the write has committed.
+     */
+    public AcceptedWrite acceptWrite() {
+        PendingWrite write = requirePendingWrite();
+        state = write.nextState();
         pendingWrite = null;
-        List<BehaviorOutput> replyOutputs = runUserCode(() -> List.of(committedWrite.computeReply()));
-        if (committedWrite.sideEffects().isEmpty()
-                && committedWrite.afterCommitActions().isEmpty()) {
-            return replyOutputs;
+        List<BehaviorOutput> outputs = runUserCode(() -> List.of(write.computeReply()));
+        if (!write.sideEffects().isEmpty()) {
+            outputs = Stream.concat(write.sideEffects().stream(), outputs.stream())
+                    .toList();
         }
-        List<BehaviorOutput> outputs = new ArrayList<>(committedWrite.sideEffects());
-        outputs.addAll(replyOutputs);
-        BehaviorOutput replyOutput = outputs.remove(outputs.size() - 1);
+        return new AcceptedWrite(outputs, write.afterCommitActions(), write.nextState());
+    }
+
+    /** Runs the {@code thenRun} actions of a committed write, and returns what {@link #onWriteCommitted} describes. */
+    public List<BehaviorOutput> completeWrite(AcceptedWrite write) {
+        if (write.actions().isEmpty()) {
+            return write.outputs();
+        }
+        PendingWrite ofLaterInput = pendingWrite; // The actions' side effects must not be attached to it.
+        pendingWrite = null;
+        List<BehaviorOutput> outputs =
+                new ArrayList<>(write.outputs().subList(0, write.outputs().size() - 1));
         List<BehaviorOutput> failures = new ArrayList<>();
-        for (Consumer<? super Object> action : committedWrite.afterCommitActions()) {
+        for (Consumer<? super Object> action : write.actions()) {
             runUserCode(() -> {
-                        action.accept(committedWrite.nextState());
+                        action.accept(write.state());
                         return List.of();
                     })
                     .forEach(output -> (output instanceof BehaviorOutput.Fail ? failures : outputs).add(output));
         }
-        outputs.add(replyOutput);
+        pendingWrite = ofLaterInput;
+        outputs.add(write.reply());
         outputs.addAll(failures);
         return outputs;
     }
@@ -494,13 +523,25 @@ public final class EntityBehavior {
     /**
      * Sends a deferred message immediately because the caller is about to block on its reply. Handlers should not
      * block, but one that does would otherwise wait forever for a message that was never sent. Thread safe.
+     *
+     * @throws IllegalStateException if {@linkplain #forbidWaiting that is forbidden}; the message is then never sent
      */
     public void sendNowIfDeferred(Runnable sendAction) {
         EntityEnvironment currentEnvironment = environment;
         if (currentEnvironment != null
                 && sideEffects.removeDeferredSend(sendAction, currentEnvironment.currentThread())) {
+            if (isWaitingForbidden) {
+                throw new IllegalStateException(handlers.typeName() + " [" + id
+                        + "] cannot wait for a reply, because it uses group commit and its messages wait for a later"
+                        + " commit. Use pipe(entity(...).ask(...), ...)");
+            }
             sendAction.run();
         }
+    }
+
+    /** Keeps a message that the entity waits for from passing on state that has not been committed. */
+    public void forbidWaiting() {
+        isWaitingForbidden = true;
     }
 
     private Effect<?> runHandler(Object request) {

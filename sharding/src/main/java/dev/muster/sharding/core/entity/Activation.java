@@ -200,6 +200,8 @@ public final class Activation extends EntityMailbox {
             if (unblocked != null) {
                 ThreadProgress.beginInput(this);
                 handleUnblocked(unblocked);
+            } else if (stashed != null && startsGroup(stashed, queue)) {
+                handleAsGroup(stashed, queue.stash());
             } else if (stashed != null) {
                 dispatch(stashed);
             } else {
@@ -208,6 +210,44 @@ public final class Activation extends EntityMailbox {
                 }
                 return;
             }
+        }
+    }
+
+    private boolean startsGroup(Object first, InputQueue queue) {
+        return entities().typeContext().usesGroupCommit()
+                && isActive()
+                && !queue.hasBacklog()
+                && WriteGroup.canBeMember(first)
+                && WriteGroup.canBeMember(queue.stash().peek());
+    }
+
+    /** Handles stashed requests until their {@link WriteGroup} is complete, and commits it. */
+    @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
+    private void handleAsGroup(Object first, Stash stash) {
+        EntityInstance grouping = requireInstance();
+        grouping.openGroup();
+        dispatch(first);
+        while (instance == grouping && isActive() && grouping.canGroupTake(stash.peek())) {
+            onInputEnded(); // Only the last member's time includes the commit, so the average is that of a member.
+            dispatch(Objects.requireNonNull(stash.poll()));
+        }
+        if (instance == grouping) {
+            try {
+                grouping.commitGroup();
+                perform(lifecycle().onInputHandled());
+            } catch (EntityFailure failure) {
+                onHandlerFailed(failure);
+            }
+        }
+    }
+
+    private void completeWrite() {
+        EntityInstance writer = requireInstance();
+        if (writer.hasUncommittedInputs()) {
+            writer.onGroupCommitted(this::endFailureStreak);
+        } else {
+            writer.onWriteCommitted();
+            storage.afterCommit(writer);
         }
     }
 
@@ -275,10 +315,7 @@ public final class Activation extends EntityMailbox {
 
             case RUN_DUE_WORK -> host.dispatcher().onWakeup(requireInstance());
             case RETRY_WAKEUP_LATER -> shard().retryWakeupLater(entityId());
-            case COMPLETE_WRITE -> {
-                requireInstance().onWriteCommitted();
-                storage.afterCommit(requireInstance());
-            }
+            case COMPLETE_WRITE -> completeWrite();
             case FAIL_REJECTED_WRITE -> {
                 requireInstance().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
                 throw new EntityFailure(label(), causeOf(subject));
@@ -433,6 +470,9 @@ public final class Activation extends EntityMailbox {
     }
 
     private void finishInput(boolean isPoll) {
+        if (requireInstance().hasUncommittedInputs()) {
+            return;
+        }
         onInputEnded();
         releaseActivationCharge();
         if (!isPoll) {

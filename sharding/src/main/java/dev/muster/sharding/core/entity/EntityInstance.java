@@ -2,12 +2,14 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.AcceptedWrite;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplies;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -84,6 +86,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     /** Null unless the instance has run {@code onActivate} while dormant, and has not been revived. */
     private @Nullable HeldOutputs held;
+
+    /** Null unless queued requests are being grouped, or their write is in progress. */
+    private @Nullable WriteGroup group;
 
     /** Whether the latest input was an outbox message, a reply to one, or a reminder. These have their own backoff. */
     private boolean isHandlingStoredWork;
@@ -252,7 +257,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     private List<BehaviorOutput> receive(Object request) {
         if (relay == null || !relay.tracker().hasCurrentInput()) {
-            return behavior.receive(request);
+            return hasUncommittedInputs() ? behavior.receiveWithoutCommit(request) : behavior.receive(request);
         }
         return relay.tracker().isHandlingMessage()
                 ? behavior.receiveMessage(request)
@@ -317,6 +322,159 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         if (relay != null && entities.hasLease()) {
             relay.sendPending();
             ProcessWakeups.withdrawIfFinished(behavior, relay.reminders());
+        }
+    }
+
+    /** Lets the next requests commit together, until {@link #commitGroup}. */
+    void openGroup() {
+        group = new WriteGroup(entities.typeContext(), mailbox.platform().nanoTime());
+    }
+
+    boolean canGroupTake(@Nullable Object input) {
+        return group != null && group.accepts(input, mailbox.platform().nanoTime());
+    }
+
+    /** Returns whether requests are waiting for the commit of their group. */
+    boolean hasUncommittedInputs() {
+        return group != null && !group.isEmpty();
+    }
+
+    /** Makes the current request a member or the tail of the group. Returns false if it has nothing to wait for. */
+    private boolean tryJoin(WriteGroup open, RequestDelivery delivery, List<BehaviorOutput> outputs) {
+        BehaviorOutput effect = outputs.get(outputs.size() - 1);
+        boolean isEmptyWrite = delivery.key() == null && behavior.isEmptyWrite(outputs);
+        boolean isWrite = effect instanceof BehaviorOutput.Persist
+                || effect instanceof BehaviorOutput.Save
+                || (effect instanceof BehaviorOutput.StoreDeliveryState && !isEmptyWrite);
+        boolean isOrdinary =
+                (isWrite || effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject)
+                        && (parked == null || !parked.hasUnsentReplies());
+        if (open.isEmpty() && !(isWrite && isOrdinary)) {
+            return false;
+        }
+        if (isOrdinary) {
+            addMember(open, delivery, outputs);
+        } else {
+            Runnable perform = () -> performOutputs(isEmptyWrite ? behavior.commitIfEmpty(outputs) : outputs);
+            endGroupWith(open, delivery, perform, effect instanceof BehaviorOutput.Fail);
+        }
+        return true;
+    }
+
+    private void addMember(WriteGroup open, RequestDelivery delivery, List<BehaviorOutput> outputs) {
+        EntityStorage.EncodedWrite write;
+        try {
+            write = encodeWrite(outputs);
+        } catch (Throwable thrown) { // Encoding runs user code.
+            endGroupWith(
+                    open,
+                    delivery,
+                    () -> {
+                        onEncodingFailed(thrown);
+                        finishOutputs();
+                    },
+                    true);
+            return;
+        }
+        DeliveryTracker tracker = trackerIfPresent();
+        if (write != null && !open.hasRoomFor(write, tracker)) {
+            endGroupWith(
+                    open,
+                    delivery,
+                    () -> {
+                        encodedWrite = write;
+                        dispatchOutputs(outputs);
+                        finishOutputs();
+                    },
+                    true);
+            return;
+        }
+        if (write != null) {
+            observation.recordWriteSize(write.bytes());
+            open.addWrite(write, tracker, mailbox.platform().currentTimeMillis());
+            storage.dropBackup();
+            if (tracker != null) {
+                tracker.onWriteCommitted();
+            }
+        }
+        AcceptedWrite result = write == null
+                ? new AcceptedWrite(outputs, List.of(), behavior.state())
+                : observation.runInScope(behavior::acceptWrite);
+        open.add(new WriteGroup.Member(delivery, observation, result, write != null), requestTypeOf(delivery));
+        observation = ActiveObservation.NONE;
+        finishCurrentInput();
+    }
+
+    /** The behavior and the tracker keep what they have pending for the request. */
+    private void endGroupWith(
+            WriteGroup open, RequestDelivery delivery, Runnable perform, boolean mayHaveChangedState) {
+        open.endWith(new WriteGroup.Tail(delivery, observation, perform, mayHaveChangedState));
+        observation = ActiveObservation.NONE;
+        currentInput = null;
+    }
+
+    /** Starts the write of the open group, if it has one. */
+    void commitGroup() {
+        WriteGroup ready = Objects.requireNonNull(group);
+        if (ready.members().isEmpty()) {
+            performTailOf(ready);
+            return;
+        }
+        isHandlingStoredWork = false;
+        if (!hasLease()) { // Closing the instance returns the members to the stash.
+            throw new EntityFailure(
+                    mailbox.label(), new IllegalStateException("its node lost its lease before a write"));
+        }
+        try {
+            EntityStorage.EncodedWrite write = ready.start(storage);
+            startWrite(write, Math.max(write.bytes(), ready.heldBytes()), ready.wakeupMillis());
+        } catch (Throwable thrown) {
+            onWriteFailed("the write could not be started", thrown);
+            throw new EntityFailure(mailbox.label(), thrown);
+        }
+    }
+
+    /**
+     * Releases what the members of a committed group have held, and then continues with its tail.
+     *
+     * @param onSucceeded runs between the two, unless a member has failed
+     */
+    void onGroupCommitted(Runnable onSucceeded) {
+        WriteGroup committed = Objects.requireNonNull(group);
+        if (watchers != null) {
+            watchers.onWriteCommitted();
+        }
+        for (WriteGroup.Member member : committed.takeMembers()) {
+            currentInput = member.delivery();
+            observation = member.observation();
+            isHandlingStoredWork = failure == null ? !member.delivery().isFromCaller() : isHandlingStoredWork;
+            observation.onWriteCommitted();
+            dispatchOutputs(observation.runInScope(() -> behavior.completeWrite(member.result())));
+        }
+        finishOutputs();
+        if (relay != null) {
+            relay.removeResolvedFailures();
+            if (hasLease()) {
+                relay.sendPending();
+            }
+        }
+        WriteGroup.Tail tail = committed.tail();
+        if (tail == null || !tail.mayHaveChangedState()) {
+            storage.afterCommit(this);
+        }
+        onSucceeded.run();
+        performTailOf(committed);
+    }
+
+    private void performTailOf(WriteGroup ended) {
+        group = null;
+        WriteGroup.Tail tail = ended.tail();
+        if (tail != null) {
+            currentInput = tail.delivery();
+            observation = tail.observation();
+            requireLease();
+            isHandlingStoredWork = !tail.delivery().isFromCaller();
+            tail.perform().run();
         }
     }
 
@@ -439,8 +597,25 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         endObservation(Result.SUCCESS, null);
     }
 
-    /** Fails the current request because its write failed. */
+    /** Fails the current request, or those of the group, because their write failed. */
     void onWriteFailed(String description, Throwable cause) {
+        WriteGroup failed = group;
+        if (failed == null) {
+            failCurrentWrite(description, cause);
+            return;
+        }
+        group = null;
+        failed.returnTo(mailbox.getOrCreateQueue().stash(), /* mayBeStored= */ true);
+        for (WriteGroup.Member member : failed.members()) {
+            if (member.isWrite()) {
+                currentInput = member.delivery();
+                observation = member.observation();
+                failCurrentWrite(description, cause);
+            }
+        }
+    }
+
+    private void failCurrentWrite(String description, Throwable cause) {
         entities.counters().failedWrites.increment();
         if (isErasing) {
             mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
@@ -495,6 +670,10 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         if (pipes != null) {
             pipes.onInstanceClosed();
         }
+        if (group != null && !group.isEmpty()) {
+            group.returnTo(mailbox.getOrCreateQueue().stash(), /* mayBeStored= */ false);
+        }
+        group = null;
         behavior.onStopped();
         endObservation(Result.FAILED, null);
         if (isAwaitingRevival()) {
@@ -738,19 +917,23 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     private ReplyTo finishCurrentInput() {
         ReplyTo replyTo = currentReplyTo();
         currentInput = null;
-        if (relay != null) {
+        if (relay != null && (group == null || group.isOpen())) { // Later, the tracker's input is the group's tail.
             relay.tracker().clearCurrentInput();
         }
         return replyTo;
     }
 
-    private void performIfLeaseValid(List<BehaviorOutput> outputs) {
+    private void requireLease() {
         if (!entities.hasLease()) {
             isHandlingStoredWork = false;
             refuseWithoutLease("the handler's result was discarded");
             throw new EntityFailure(
                     mailbox.label(), new IllegalStateException("its node lost its lease while a handler was running"));
         }
+    }
+
+    private void performIfLeaseValid(List<BehaviorOutput> outputs) {
+        requireLease();
         if (held != null && revives(outputs)) {
             held.reviving = outputs;
             return;
@@ -765,32 +948,56 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
             parked.onHandlerReturned(
                     currentInput, effect instanceof BehaviorOutput.Persist || effect instanceof BehaviorOutput.Save);
         }
-        performOutputs(outputs);
+        if (!(group != null && currentInput instanceof RequestDelivery delivery && tryJoin(group, delivery, outputs))) {
+            performOutputs(outputs);
+        }
     }
 
     /** Performs the outputs. Any write is encoded first, so that no output has been performed if encoding fails. */
     private void performOutputs(List<BehaviorOutput> outputs) {
+        try {
+            encodedWrite = encodeWrite(outputs);
+            dispatchOutputs(outputs);
+        } catch (Throwable thrown) { // Encoding runs user code.
+            onEncodingFailed(thrown);
+        }
+        finishOutputs();
+    }
+
+    private EntityStorage.@Nullable EncodedWrite encodeWrite(List<BehaviorOutput> outputs) {
+        return WriteEncoder.encode(
+                outputs.get(outputs.size() - 1),
+                entities.typeContext(),
+                storage,
+                this,
+                observation,
+                isHandlingAskOrTell());
+    }
+
+    private void dispatchOutputs(List<BehaviorOutput> outputs) {
         isDeferringReply = outputs.get(outputs.size() - 1) instanceof BehaviorOutput.DeferReply;
         try {
-            encodedWrite = WriteEncoder.encode(
-                    outputs.get(outputs.size() - 1),
-                    entities.typeContext(),
-                    storage,
-                    this,
-                    observation,
-                    isHandlingAskOrTell());
             for (int index = 0; index < outputs.size(); index++) {
                 outputs.get(index).dispatchTo(this);
             }
-        } catch (DeliveryTracker.WriteAbortedException failed) {
-            onFail(new BehaviorOutput.Fail(failed.failure()));
-        } catch (ReleaseMismatchException reason) {
-            rollBackForRetry().postponeForRollout(reason, relay);
-        } catch (WriteBlockedException blocked) {
-            postponeBlockedInput(blocked);
-        } catch (Throwable thrown) { // Encoding runs user code, and so does starting a pipe.
+        } catch (Throwable thrown) { // Starting a pipe runs user code.
             onFail(new BehaviorOutput.Fail(thrown));
         }
+    }
+
+    private void onEncodingFailed(Throwable thrown) {
+        if (thrown instanceof DeliveryTracker.WriteAbortedException aborted) {
+            onFail(new BehaviorOutput.Fail(aborted.failure()));
+        } else if (thrown instanceof ReleaseMismatchException reason) {
+            rollBackForRetry().postponeForRollout(reason, relay);
+        } else if (thrown instanceof WriteBlockedException blocked) {
+            postponeBlockedInput(blocked);
+        } else {
+            onFail(new BehaviorOutput.Fail(thrown));
+        }
+    }
+
+    private void finishOutputs() {
         if (failure != null) {
             throw new EntityFailure(mailbox.label(), failure);
         }
@@ -857,15 +1064,25 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         }
         encodedWrite = null;
         observation.recordWriteSize(encoded.bytes());
-        mailbox.onWriteStarted((long) encoded.bytes()
-                + (currentInput instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0));
+        startWrite(
+                encoded,
+                (long) encoded.bytes()
+                        + (currentInput instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0),
+                relay == null
+                        ? WakeupSchedule.NEVER
+                        : relay.tracker()
+                                .pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis()));
+    }
+
+    private void startWrite(EntityStorage.EncodedWrite encoded, long heldBytes, long wakeupMillis) {
+        mailbox.onWriteStarted(heldBytes);
         if (watchers != null) {
             watchers.onWriteStarted(encoded.journalEntries());
         }
         if (relay == null) {
             encoded.startAction().run();
         } else {
-            relay.reminders().startWrite(encoded.startAction());
+            relay.reminders().startWrite(wakeupMillis, encoded.startAction());
         }
         mailbox.lifecycle().onWriteStarted();
     }

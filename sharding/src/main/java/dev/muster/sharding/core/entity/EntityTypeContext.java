@@ -53,7 +53,14 @@ public record EntityTypeContext(
     public EntityBehavior createBehavior(String entityId) {
         EntityBehavior behavior = behaviorFactory.get();
         behavior.open(entityId, environment);
+        if (usesGroupCommit()) {
+            behavior.forbidWaiting();
+        }
         return behavior;
+    }
+
+    public boolean usesGroupCommit() {
+        return settings.groupCommit() && protocol.isPersistent() && protocol.process() == null;
     }
 
     public TypeStorage createStorage() {

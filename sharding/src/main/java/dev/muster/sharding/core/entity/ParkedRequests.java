@@ -182,6 +182,10 @@ final class ParkedRequests {
         return calls.isAnyRunning() && isAwaited() && answered.size() < bySource.size();
     }
 
+    boolean hasUnsentReplies() {
+        return !answered.isEmpty();
+    }
+
     boolean hasRepliesToStore() {
         return !answered.isEmpty() && answered.stream().anyMatch(Parked::isStorable);
     }

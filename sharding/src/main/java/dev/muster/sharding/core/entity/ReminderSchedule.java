@@ -37,9 +37,8 @@ final class ReminderSchedule {
         this.tracker = tracker;
     }
 
-    /** Starts a write, after registering a wake-up if the write adds work that needs an earlier one. */
-    void startWrite(Runnable write) {
-        long wakeupMillis = tracker.pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis());
+    /** Starts a write, after registering a wake-up if the work that it adds needs an earlier one. */
+    void startWrite(long wakeupMillis, Runnable write) {
         if (wakeupMillis < registeredMillis) {
             Runnable waitingWrite = () -> {
                 registeredMillis = wakeupMillis;

@@ -40,6 +40,11 @@ final class Stash {
         messages.addFirst(delivery);
     }
 
+    @Nullable
+    Object peek() {
+        return messages.peek();
+    }
+
     /** Removes and returns the oldest message, or returns null if the stash is empty. */
     @Nullable
     Object poll() {

@@ -142,6 +142,14 @@ public interface EntityStorage {
     /** Is called before events are applied for a write that may still be discarded. */
     default void backUpState(Instance instance) {}
 
+    /** Is called when the write that is being prepared can no longer be discarded, although it has not started. */
+    default void dropBackup() {}
+
+    /** Returns one write that stores what the given ones would store one after the other. */
+    default EncodedWrite combine(List<EncodedWrite> writes) {
+        return writes.get(writes.size() - 1);
+    }
+
     /** Undoes changes in place after a write was discarded. If this throws, the entity must restart. */
     default void restoreCommittedState(Instance instance) {}
 

@@ -4,7 +4,9 @@ import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
@@ -105,7 +107,39 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
+        return new EncodedWrite(bytes, stored, () -> {
+            dropBackup();
+            append(stored);
+        });
+    }
+
+    /** The result has the form of any other write: its events, and then one entry with all other changes. */
+    @Override
+    public EncodedWrite combine(List<EncodedWrite> writes) {
+        List<Envelope> stored = new ArrayList<>();
+        List<StoredReply> replies = new ArrayList<>();
+        List<DeliveryEntry> changes = new ArrayList<>();
+        int bytes = 0;
+        for (EncodedWrite write : writes) {
+            bytes += write.bytes();
+            for (Envelope entry : write.journalEntries()) {
+                if (entry instanceof StoredDeliveryState delivery) {
+                    replies.addAll(delivery.part().replies());
+                    changes.addAll(delivery.part().entries());
+                } else {
+                    stored.add(entry);
+                }
+            }
+        }
+        if (!replies.isEmpty() || !changes.isEmpty()) {
+            stored.add(new StoredDeliveryState(new DeliveryRecord(0, replies, changes)));
+        }
         return new EncodedWrite(bytes, stored, () -> append(stored));
+    }
+
+    @Override
+    public void dropBackup() {
+        undoApply = null;
     }
 
     @Override
@@ -231,7 +265,6 @@ final class EventStorage implements EntityStorage {
     }
 
     private void append(List<Envelope> entries) {
-        undoApply = null;
         long firstNr = lastSequenceNr + 1;
         for (Envelope entry : entries) {
             lastSequenceNr++;

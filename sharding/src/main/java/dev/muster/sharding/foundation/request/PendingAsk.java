@@ -157,8 +157,13 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             release();
         }
         Runnable action = beforeWaitAction;
-        if (action != null) {
-            action.run();
+        try {
+            if (action != null) {
+                action.run();
+            }
+        } catch (IllegalStateException forbidden) {
+            completeExceptionally(forbidden);
+            release();
         }
     }
 
