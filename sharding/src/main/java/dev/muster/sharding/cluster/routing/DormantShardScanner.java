@@ -1,14 +1,15 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.journal.Continuation;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collections;
-import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
@@ -23,12 +24,11 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
  *
  * <p>A shard's owner actor starts only when one of its entities receives a request or the coordinator moves the shard.
  * Until then, as after a full cluster restart, its reminders and outbox messages would not be processed. The host with
- * the lowest address therefore checks the shards without an owner actor every 20 seconds, and whenever the set of
- * regions changes. Hosts that have lost the store are passed over.
+ * the lowest address therefore lists the shards without an owner actor every 20 seconds, and whenever the topology
+ * changes. Hosts that have lost the store are passed over. {@link DormantShardScan} decides which shards to read.
  */
 final class DormantShardScanner extends AbstractActorWithTimers {
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(2);
-    private static final long SCAN_INTERVAL_NANOS = Duration.ofSeconds(20).toNanos();
     /**
      * The number of snapshots read per tick. It is raised if a scan would otherwise take more than
      * {@link #MAX_TICKS_PER_SCAN} ticks.
@@ -39,21 +39,22 @@ final class DormantShardScanner extends AbstractActorWithTimers {
 
     private final Address self = Cluster.get(getContext().getSystem()).selfAddress();
     private final EntityRegion region;
-    private final Deque<Integer> uncheckedShards = new ArrayDeque<>();
-    private Set<Address> lastRegionAddresses = Set.of();
-    private long lastScanNanos;
+    private final DormantShardScan scan = new DormantShardScan();
 
     private enum Tick {
         INSTANCE
     }
 
-    /** The shard locations are unavailable, so the next tick restarts the scan. */
+    /** The shard locations are unavailable, so the next tick queries them again. */
     private enum LocationQueryFailed {
         INSTANCE
     }
 
     /** The locations of the allocated shards, by shard id. */
     private record ShardLocations(Map<String, EntityRegion.ShardLocation> shards) {}
+
+    /** The members reveal a host that has restarted at the same address between two ticks. */
+    private record Topology(Set<Address> regions, Set<NodeId> members) {}
 
     private DormantShardScanner(EntityRegion region) {
         this.region = region;
@@ -81,7 +82,7 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                                         current.getRegions(),
                                         region.typeContext().typeName())))
                 .match(ShardLocations.class, locations -> enqueueDormantShards(locations.shards()))
-                .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> lastRegionAddresses = Set.of())
+                .matchEquals(LocationQueryFailed.INSTANCE, queryFailed -> scan.onLocationQueryFailed())
                 .match(Continuation.class, continuation -> continuation.step().run())
                 .matchAny(other -> {})
                 .build();
@@ -89,15 +90,15 @@ final class DormantShardScanner extends AbstractActorWithTimers {
 
     @SuppressWarnings("FutureReturnValueIgnored") // the outcome is sent to this actor
     private void advanceScan(Set<Address> regionAddresses) {
-        long nowNanos = System.nanoTime();
         List<Address> candidates = StoreAccess.of(getContext().getSystem())
                 .retainHostsWithStore(region.typeContext().typeName(), regionAddresses);
         if (!candidates.contains(self) || !self.equals(Collections.min(candidates, Member.addressOrdering()))) {
+            scan.suspend();
             return;
         }
-        if (!regionAddresses.equals(lastRegionAddresses) || nowNanos - lastScanNanos >= SCAN_INTERVAL_NANOS) {
-            lastRegionAddresses = regionAddresses;
-            lastScanNanos = nowNanos;
+        Topology topology =
+                new Topology(regionAddresses, Set.copyOf(region.node().members()));
+        if (scan.tryStartRound(topology, System.nanoTime())) {
             ActorRef actor = getSelf();
             region.queryShardLocations()
                     .whenComplete((owners, failure) -> actor.tell(
@@ -111,29 +112,31 @@ final class DormantShardScanner extends AbstractActorWithTimers {
     }
 
     private void checkNextShard() {
-        if (!uncheckedShards.isEmpty()) {
-            int shard = uncheckedShards.remove();
-            Continuation.sendWhenComplete(
-                    getSelf(),
-                    WakeupScheduleActor.isStored(
-                            getContext().getSystem(), region.typeContext().typeName(), shard),
-                    isStored -> onChecked(shard, isStored),
-                    cause -> {}); // The next scan retries failed reads.
-        }
+        scan.takeNext()
+                .ifPresent(shard -> Continuation.sendWhenComplete(
+                        getSelf(),
+                        WakeupScheduleActor.isStored(
+                                getContext().getSystem(), region.typeContext().typeName(), shard),
+                        isStored -> onChecked(shard, isStored),
+                        cause -> scan.readAgain(shard)));
     }
 
     private void enqueueDormantShards(Map<String, EntityRegion.ShardLocation> locations) {
-        uncheckedShards.clear();
+        Map<Integer, Optional<Address>> dormant = new LinkedHashMap<>();
         for (ShardRouter router : region.routers()) {
             EntityRegion.ShardLocation location = locations.get(router.shard().toString());
             if (location == null || !location.hasOwnerActor()) {
-                uncheckedShards.add(router.shard().number());
+                dormant.put(
+                        router.shard().number(),
+                        Optional.ofNullable(location).map(EntityRegion.ShardLocation::address));
             }
         }
+        scan.onDormantShards(dormant);
     }
 
     private void onChecked(int shard, boolean hasSchedule) {
         if (hasSchedule) {
+            scan.readAgain(shard); // The request to start it may be lost.
             region.node().startShard(region, shard);
             // Only reads that find nothing count toward the limit of a tick, so overdue reminders do not wait for it.
             checkNextShard();
