@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.store.CommitNotices;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,13 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Keeps the event log up to date, and wakes this node's readers when it has grown. Thread safe.
  *
  * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its
- * readers: soon after its own commits, every 100 ms while readers wait, and otherwise once a second. Each poll also
- * checks that the server has not lost this node's writes. LISTEN is not used, because notifying commits take turns on
- * one lock, and because it fails behind a pooler.
+ * readers: soon after its own commits, every 100 ms while readers wait and events are being stored (see
+ * {@link CommitNotices}), and otherwise once a second. Each poll also checks that the server has not lost this node's
+ * writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails behind a pooler.
  */
 final class LogMaintainer {
     private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
-    private static final Duration WAITING_POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** After this time a reader is woken anyway, so that canceled streams are dropped and failures reach the others. */
@@ -39,6 +39,7 @@ final class LogMaintainer {
     record Progress(boolean hasBacklog, Map<String, Long> lastPositions) {}
 
     private final Database database;
+    private final CommitNotices notices;
     private final LogStallDetector stalls;
     private final List<Waiter> waiters = new ArrayList<>();
     private final AtomicLong sweepCredit = new AtomicLong();
@@ -51,14 +52,16 @@ final class LogMaintainer {
     /** When the next poll is due, or null if none is scheduled. Timers that were set for another time do nothing. */
     private @Nullable Long nextPollNanos;
 
-    LogMaintainer(Database database) {
+    LogMaintainer(Database database, CommitNotices notices) {
         this.database = database;
+        this.notices = notices;
         this.stalls = new LogStallDetector(database);
     }
 
     synchronized void start() {
         schedulePoll();
         stalls.start();
+        notices.addListener(this::schedulePoll);
     }
 
     LogStallDetector stalls() {
@@ -80,6 +83,7 @@ final class LogMaintainer {
     }
 
     void onEventsCommitted() {
+        notices.onCommitted();
         if (!isPollUrgent) {
             synchronized (this) {
                 isPollUrgent = true;
@@ -113,8 +117,8 @@ final class LogMaintainer {
                         .get(0));
     }
 
-    private void schedulePoll() {
-        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : WAITING_POLL_INTERVAL;
+    private synchronized void schedulePoll() {
+        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : notices.pollInterval();
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 
@@ -153,6 +157,11 @@ final class LogMaintainer {
     private synchronized List<Waiter> onPolled(@Nullable Progress progress) {
         isPolling = false;
         lastPollNanos = System.nanoTime();
+        if (progress == null
+                || progress.hasBacklog()
+                || !progress.lastPositions().equals(lastPositions)) {
+            notices.markActive();
+        }
         lastPositions = progress == null ? Map.of() : progress.lastPositions();
         Map<Boolean, List<Waiter>> byIsDue = waiters.stream()
                 .collect(Collectors.partitioningBy(

@@ -7,6 +7,7 @@ import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.Erasures;
@@ -32,7 +33,10 @@ public final class PostgresqlStore extends DatabaseStore {
         Database database = Database.open(settings, NodeThreads.of(system), JournalMetrics.of(system)::countUnclear);
 
         this.context = new StoreContext(
-                database, new LogMaintainer(database), SerializationExtension.get(system), system.dispatcher());
+                database,
+                new LogMaintainer(database, CommitNotices.of(system)),
+                SerializationExtension.get(system),
+                system.dispatcher());
         context.log().start();
         StoreHealth.of(system).watch(database::fault);
         StoreHealth.of(system).watch(context.log().stalls()::fault);

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.store.Journal.Contents;
 import dev.muster.persistence.sqlite.EventTable.EventFence;
+import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class SqliteEntityJournal implements EntityJournal {
     private final OpenJournalFile file;
     private final Serialization serialization;
+    private final CommitNotices notices;
     private final String persistenceId;
 
     /** Written only while holding this object's lock. */
@@ -22,9 +24,11 @@ final class SqliteEntityJournal implements EntityJournal {
 
     private volatile @Nullable ResumableReplay unfinishedReplay;
 
-    SqliteEntityJournal(OpenJournalFile file, Serialization serialization, String persistenceId) {
+    SqliteEntityJournal(
+            OpenJournalFile file, Serialization serialization, CommitNotices notices, String persistenceId) {
         this.file = file;
         this.serialization = serialization;
+        this.notices = notices;
         this.persistenceId = persistenceId;
     }
 
@@ -66,7 +70,10 @@ final class SqliteEntityJournal implements EntityJournal {
                     return new EventFence(
                             held.epoch(), events.get(events.size() - 1).sequenceNr());
                 })
-                .thenAccept(this::onCommitted);
+                .thenAccept(after -> {
+                    onCommitted(after);
+                    notices.onCommitted();
+                });
     }
 
     @Override
@@ -106,6 +113,7 @@ final class SqliteEntityJournal implements EntityJournal {
                             false, EventTable.deleteBatchAndCheckIfDone(db, persistenceId, held.epoch(), plan));
                 })
                 .thenCompose(batch -> {
+                    notices.onCommitted(); // Tombstones and erasures are entries of the log.
                     if (batch.isLast()) {
                         return CompletableFuture.completedFuture(true);
                     }

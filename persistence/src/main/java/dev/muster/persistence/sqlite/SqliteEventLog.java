@@ -8,13 +8,11 @@ import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.sqlite.EventLogQueries.Decoder;
+import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.SerializedValue;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.dispatch.Dispatchers;
@@ -26,12 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event log of the SQLite journal. Obtain it with {@link EventLog#of}. It reads events page by page in commit
- * order, and polls every 100 ms once it has caught up.
+ * order, and waits for the {@link LogEndPoller} once it has caught up.
  */
 public final class SqliteEventLog implements ConsumerLog {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    /** Where a stream continues, and whether the log must grow first. */
+    private record Cursor(long ordinal, boolean isAtEnd) {}
 
-    private final Executor afterPollInterval;
+    private final LogEndPoller poller;
     private final Serialization serialization;
     private final OpenJournalFile store;
     private final WalSync walSync;
@@ -52,7 +51,12 @@ public final class SqliteEventLog implements ConsumerLog {
         this.serialization = SerializationExtension.get(system);
         this.store = OpenJournalFile.open(system);
         this.walSync = walSync;
-        this.afterPollInterval = NodeThreads.of(system).delayed(POLL_INTERVAL);
+        NodeThreads threads = NodeThreads.of(system);
+        this.poller = LogEndPoller.start(
+                () -> store.read(EventLogQueries::highestOrdinal),
+                CommitNotices.of(system),
+                System::nanoTime,
+                (delay, task) -> threads.delayed(delay).execute(task));
         system.registerOnTermination(store::close);
     }
 
@@ -87,17 +91,21 @@ public final class SqliteEventLog implements ConsumerLog {
     private Source<EntityEvent<Object>, NotUsed> read(Selection selection, Decoder decoder, EventOffset after) {
         return Source.lazyCompletionStage(() -> store.read(db -> EventLogQueries.resolveOrdinal(db, after)))
                 .flatMapConcat(start ->
-                        Source.unfoldAsync(start, afterOrdinal -> readNextPage(selection, decoder, afterOrdinal)))
+                        Source.unfoldAsync(new Cursor(start, false), cursor -> advance(selection, decoder, cursor)))
                 .mapConcat(events -> events);
     }
 
-    private CompletionStage<Optional<Pair<Long, List<EntityEvent<Object>>>>> readNextPage(
-            Selection selection, Decoder decoder, long afterOrdinal) {
+    private CompletionStage<Optional<Pair<Cursor, List<EntityEvent<Object>>>>> advance(
+            Selection selection, Decoder decoder, Cursor cursor) {
+        long afterOrdinal = cursor.ordinal();
+        if (cursor.isAtEnd()) {
+            return poller.whenBeyond(afterOrdinal)
+                    .thenApply(
+                            shouldRead -> Optional.of(Pair.create(new Cursor(afterOrdinal, !shouldRead), List.of())));
+        }
         return store.read(db -> EventLogQueries.readPageAfter(db, decoder, selection, afterOrdinal))
                 .thenCompose(walSync::whenSynced)
-                .thenCompose(page -> page.readTo() > afterOrdinal
-                        ? CompletableFuture.completedFuture(page)
-                        : CompletableFuture.supplyAsync(() -> page, afterPollInterval))
-                .thenApply(page -> Optional.of(Pair.create(page.readTo(), page.events())));
+                .thenApply(page -> Optional.of(
+                        Pair.create(new Cursor(page.readTo(), page.readTo() <= afterOrdinal), page.events())));
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.Witness;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.Erasures;
@@ -17,12 +18,14 @@ import org.apache.pekko.serialization.SerializationExtension;
 public final class SqliteStore extends DatabaseStore {
     private final ExtendedActorSystem system;
     private final Serialization serialization;
+    private final CommitNotices notices;
     private final OpenJournalFile file;
 
     private SqliteStore(ExtendedActorSystem system) {
         super(system);
         this.system = system;
         this.serialization = SerializationExtension.get(system);
+        this.notices = CommitNotices.of(system);
         this.file = OpenJournalFile.open(system);
     }
 
@@ -33,7 +36,7 @@ public final class SqliteStore extends DatabaseStore {
 
     @Override
     public EntityJournal journalOf(String persistenceId) {
-        return new SqliteEntityJournal(file, serialization, persistenceId);
+        return new SqliteEntityJournal(file, serialization, notices, persistenceId);
     }
 
     @Override

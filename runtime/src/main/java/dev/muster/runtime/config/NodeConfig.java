@@ -25,6 +25,7 @@ import dev.muster.runtime.join.PeerCertificates;
 import dev.muster.runtime.join.RelayedWitness;
 import dev.muster.runtime.log.PekkoLog;
 import dev.muster.runtime.shutdown.PreShutdownHooks;
+import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
@@ -99,6 +100,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.NARROWER_READERS);
         roles.add(Consumers.STRIPES_ROLE);
         roles.add(Consumers.SKIPS_ROLE);
+        roles.add(CommitNoticeActor.ROLE);
         roles.add(AdminRoutes.ROLE);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));

@@ -37,6 +37,7 @@ import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.EntityType;
@@ -251,6 +252,7 @@ public final class NodeStartup {
                 plan.types().callOnly(),
                 new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
         StoreAccess.of(system).start(plan.storedTypeNames(), () -> isStoreLost(system), OpenStores.of(system)::probe);
+        CommitNoticeActor.start(system);
         StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
         this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());
 

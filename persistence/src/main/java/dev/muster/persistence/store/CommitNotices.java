@@ -1,0 +1,99 @@
+package dev.muster.persistence.store;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the event log poll less often while no member of the cluster stores events. Thread safe.
+ *
+ * <p>A node sends the others a notice after a commit, at most every two seconds, and the log is quiet five seconds after
+ * the last notice. A quiet log is still polled, so a lost notice delays events by at most {@link #QUIET_POLL_INTERVAL}.
+ * The log is never quiet unless all members send notices, nor in an actor system that is not a Muster node.
+ */
+public final class CommitNotices implements Extension {
+    private static final Duration QUIET_POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofMillis(100);
+    private static final long NOTICE_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final long QUIET_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
+    private static final Id ID = new Id();
+
+    /** The other members of the cluster. Neither method may block. */
+    public interface Peers {
+        /** Returns whether every member sends notices, and this node can receive them. */
+        boolean allSendNotices();
+
+        void sendNotice();
+    }
+
+    private final LongSupplier nanoClock;
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicLong lastSentNanos;
+    private volatile long lastActiveNanos;
+    private volatile @Nullable Peers peers;
+
+    public CommitNotices(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        this.lastActiveNanos = nanoClock.getAsLong();
+        this.lastSentNanos = new AtomicLong(lastActiveNanos - NOTICE_INTERVAL_NANOS);
+    }
+
+    public static CommitNotices of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    public void connect(Peers cluster) {
+        peers = cluster;
+    }
+
+    /** Adds a listener that runs when {@link #pollInterval} may have become shorter. It must not block. */
+    public void addListener(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Returns how often to poll the log while readers wait. */
+    public Duration pollInterval() {
+        Peers cluster = peers;
+        boolean isQuiet = nanoClock.getAsLong() - lastActiveNanos >= QUIET_AFTER_NANOS
+                && cluster != null
+                && cluster.allSendNotices();
+        return isQuiet ? QUIET_POLL_INTERVAL : ACTIVE_POLL_INTERVAL;
+    }
+
+    /** Is called after this node has added to the log. */
+    public void onCommitted() {
+        long nowNanos = nanoClock.getAsLong();
+        long sentNanos = lastSentNanos.get();
+        if (nowNanos - sentNanos >= NOTICE_INTERVAL_NANOS && lastSentNanos.compareAndSet(sentNanos, nowNanos)) {
+            onNotice();
+            Peers cluster = peers;
+            if (cluster != null) {
+                cluster.sendNotice();
+            }
+        }
+    }
+
+    public void onNotice() {
+        markActive();
+        listeners.forEach(Runnable::run);
+    }
+
+    /** Records that a poll has found new events or has failed. Calls no listener. */
+    public void markActive() {
+        lastActiveNanos = nanoClock.getAsLong();
+    }
+
+    private static final class Id extends AbstractExtensionId<CommitNotices> {
+        @Override
+        public CommitNotices createExtension(ExtendedActorSystem system) {
+            return new CommitNotices(System::nanoTime);
+        }
+    }
+}
