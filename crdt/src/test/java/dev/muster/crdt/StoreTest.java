@@ -38,6 +38,29 @@ class StoreTest {
     private final HandleContext handleContext = Handles.handleContext(Runnable::run);
 
     @Test
+    void only_the_first_write_runs_the_wake_up() {
+        SlotSet<String> set = new SlotSet<>(store.slot(SET), Element.strings(), store, handleContext);
+        List<String> wakeUps = new ArrayList<>();
+        store.setWakeUp(() -> wakeUps.add("woken"));
+
+        set.add("a");
+        set.add("b");
+
+        assertThat(wakeUps).hasSize(1);
+    }
+
+    @Test
+    void an_addition_to_a_counter_runs_the_wake_up_before_it_is_flushed() {
+        CounterSlot counter = store.counterSlot(new Key("counter", Key.Type.COUNTER));
+        List<String> wakeUps = new ArrayList<>();
+        store.setWakeUp(() -> wakeUps.add("woken"));
+
+        counter.add(1);
+
+        assertThat(wakeUps).hasSize(1);
+    }
+
+    @Test
     void an_empty_oversized_or_malformed_key_is_rejected() {
         for (String key : List.of("", "\uD800")) {
             assertThatThrownBy(() -> CrdtStore.requireValidKey(key)).isInstanceOf(IllegalArgumentException.class);

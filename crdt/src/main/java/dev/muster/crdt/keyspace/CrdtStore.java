@@ -28,6 +28,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -62,6 +63,7 @@ public final class CrdtStore implements Keyspace {
     private final Set<KeySlot> watchedSlots = ConcurrentHashMap.newKeySet();
 
     private final Queue<CounterSlot> dirtyCounters = new ConcurrentLinkedQueue<>();
+    private final AtomicReference<@Nullable Runnable> wakeUp = new AtomicReference<>();
     private volatile @Nullable SettledReplicas settled;
 
     /** The current state of one shard, with its lock. */
@@ -136,12 +138,30 @@ public final class CrdtStore implements Keyspace {
             requireNoOtherType(holder.shard, key);
             return slots.computeIfAbsent(key, k -> {
                 KeySlot slot = k.type().isCounter()
-                        ? new CounterSlot(k, watchedSlots, replica, dirtyCounters::add)
+                        ? new CounterSlot(k, watchedSlots, replica, this::onCounterDirty)
                         : new KeySlot(k, watchedSlots);
                 slot.onShardUpdated(holder.shard);
                 return slot;
             });
         });
+    }
+
+    private void onCounterDirty(CounterSlot slot) {
+        dirtyCounters.add(slot);
+        wakeReplicator();
+    }
+
+    /** Sets the action that the next local write runs once. It must not block. Null removes it. */
+    public void setWakeUp(@Nullable Runnable action) {
+        wakeUp.set(action);
+    }
+
+    /** Runs the action of {@link #setWakeUp}, if there is one. The new work must already be visible. */
+    public void wakeReplicator() {
+        Runnable action = wakeUp.get() == null ? null : wakeUp.getAndSet(null);
+        if (action != null) {
+            action.run();
+        }
     }
 
     private void requireNoOtherType(Shard shard, Key key) {
@@ -253,6 +273,7 @@ public final class CrdtStore implements Keyspace {
             }
             Set<Key> changed = applyDelta(holder, delta);
             holder.isDirty = true;
+            wakeReplicator();
             return changed;
         }));
     }

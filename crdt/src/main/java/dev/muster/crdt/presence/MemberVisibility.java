@@ -62,6 +62,11 @@ final class MemberVisibility {
         }
     }
 
+    /** Returns whether any member is, or recently was, unreachable. */
+    boolean hasHistories() {
+        return !histories.isEmpty();
+    }
+
     /** Updates the histories and returns the members that are currently visible. */
     SortedSet<NodeId> visibleMembers(long nowNanos, Collection<NodeId> members) {
         histories.keySet().retainAll(members);

@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
  */
 final class PresenceTimers {
     private final LongSupplier nanoTime;
+    private final Runnable onScheduled;
     private final long startNanos;
 
     /** Ordered by due time. Guarded by this. */
@@ -19,7 +20,8 @@ final class PresenceTimers {
 
     private record Timer(long atNanos, Runnable action) {}
 
-    PresenceTimers(LongSupplier nanoTime) {
+    PresenceTimers(LongSupplier nanoTime, Runnable onScheduled) {
+        this.onScheduled = onScheduled;
         this.nanoTime = nanoTime;
         this.startNanos = nanoTime.getAsLong();
     }
@@ -35,6 +37,11 @@ final class PresenceTimers {
     /** Schedules the action to run once {@link #nowNanos} reaches {@code atNanos}. */
     synchronized void schedule(long atNanos, Runnable action) {
         queue.add(new Timer(atNanos, action));
+        onScheduled.run();
+    }
+
+    synchronized boolean isEmpty() {
+        return queue.isEmpty();
     }
 
     void runDueActions() {

@@ -56,7 +56,7 @@ public final class PresenceTopics implements MembershipObserver {
         this.store = store;
         this.handleContext = handleContext;
         this.visibility = new MemberVisibility(hideAfter.toNanos());
-        this.timers = new PresenceTimers(nanoTime);
+        this.timers = new PresenceTimers(nanoTime, store::wakeReplicator);
         this.visibleNodes = Set.of(self);
     }
 
@@ -151,6 +151,11 @@ public final class PresenceTopics implements MembershipObserver {
             visibleNodes = Collections.unmodifiableSet(next);
             topics.forEach(PresenceTopic::signalListeners);
         }
+    }
+
+    @Override
+    public boolean needsTicks() {
+        return !timers.isEmpty() || visibility.hasHistories();
     }
 
     public void closeLocalSessions() {

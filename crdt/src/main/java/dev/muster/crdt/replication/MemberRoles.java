@@ -33,6 +33,10 @@ public final class MemberRoles {
         return all;
     }
 
+    boolean hasUnknownRoles() {
+        return hasUnknownRoles;
+    }
+
     /** Returns whether roles are now available for a member whose capabilities were presumed in the previous lookup. */
     boolean haveMissingRolesArrived(Set<NodeId> members) {
         return hasUnknownRoles

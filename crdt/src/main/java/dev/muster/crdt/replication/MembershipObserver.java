@@ -6,6 +6,9 @@ import dev.muster.membership.MembershipEvent;
 public interface MembershipObserver {
     void onMembershipEvent(long nowNanos, MembershipEvent event);
 
-    /** Called once per flush interval. */
+    /** Called once per flush interval while {@link #needsTicks} returns true, and less often otherwise. */
     void tick(long nowNanos);
+
+    /** Returns whether the passing of time alone can change anything. */
+    boolean needsTicks();
 }

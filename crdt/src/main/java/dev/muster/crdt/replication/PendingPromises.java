@@ -53,6 +53,10 @@ final class PendingPromises {
         return lastRequestId;
     }
 
+    boolean isEmpty() {
+        return promises.isEmpty() && takes.isEmpty();
+    }
+
     void onTakeFinished(TakeResult result, ActorRef<Command> actor) {
         Take take = Objects.requireNonNull(takes.remove(result.requestId()));
         callbackExecutor.execute(() -> completeTake(take, result, actor));

@@ -115,7 +115,7 @@ public final class Replicator {
         }
     }
 
-    /** Sends pending deltas, retransmissions and due summaries. Must be called once per flush interval. */
+    /** Sends pending deltas, retransmissions and due summaries. Call it once per flush interval while there is work. */
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
         durableWriter.tick(nowNanos, outgoing).forEach((shardNumber, restored) -> {

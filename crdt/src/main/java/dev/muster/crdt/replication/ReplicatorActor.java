@@ -44,6 +44,10 @@ import org.jspecify.annotations.Nullable;
  * The actor that drives {@link Replicator}. It passes frames, membership events and timer ticks to the state machine,
  * and sends the resulting messages. There is one per node, at the same path on every node, so no lookup service is
  * needed.
+ *
+ * <p>The actor ticks once per flush interval while it has work. After two digest intervals without any, it rests and
+ * ticks only often enough for summaries and garbage collection. A local write, a request, a membership event or any
+ * message other than a routine summary ends the rest at once.
  */
 public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
     /** The actor's name under the system guardian. */
@@ -57,6 +61,12 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     /** How many callbacks of callers may block at once before further replies have to wait. */
     private static final int MAX_CALLBACK_THREADS = 1024;
 
+    /** Longer than the garbage collector waits for a stable membership. */
+    private static final int DIGEST_INTERVALS_BEFORE_REST = 2;
+
+    /** A summary's random delay is as long as one such tick. */
+    private static final int RESTING_TICKS_PER_DIGEST_INTERVAL = 4;
+
     private final NodeId self;
     private final CrdtStore store;
 
@@ -69,8 +79,11 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private final PendingPromises promises;
     private final Dependencies dependencies;
+    private final CrdtSettings settings;
 
     private KnownMembers knownMembers = KnownMembers.EMPTY;
+    private long lastWorkNanos = System.nanoTime();
+    private boolean isResting;
 
     /**
      * The actor's collaborators, other than the store.
@@ -164,6 +177,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         this.store = store;
         this.dependencies = dependencies;
         this.stats = stats;
+        this.settings = settings;
         // Not one of Pekko's dispatchers, because callbacks may block and applications may exhaust those dispatchers.
         NodeThreads threads = NodeThreads.of(context.getSystem());
         this.promises =
@@ -232,12 +246,50 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onTick() {
+        restIfQuiet(); // This comes first, so that a concurrent write is either drained below or ends the rest.
         if (dependencies.roles.haveMissingRolesArrived(knownMembers.current())) {
             replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
         }
         dependencies.presence.tick(System.nanoTime());
-        store.drainDirtyShards(replicator::onLocalWrite);
+        store.drainDirtyShards(this::onLocalWrite);
+        if (dependencies.presence.needsTicks() || dependencies.roles.hasUnknownRoles()) {
+            recordWork();
+        }
         return runReplicatorTick();
+    }
+
+    private void onLocalWrite(int shard) {
+        recordWork();
+        replicator.onLocalWrite(shard);
+    }
+
+    private void restIfQuiet() {
+        if (System.nanoTime() - lastWorkNanos
+                < DIGEST_INTERVALS_BEFORE_REST * settings.digestInterval().toNanos()) {
+            return;
+        }
+        ActorRef<Command> actor = getContext().getSelf();
+        store.setWakeUp(() -> actor.tell(Tick.INSTANCE));
+        Duration interval = settings.digestInterval().dividedBy(RESTING_TICKS_PER_DIGEST_INTERVAL);
+        if (!isResting && interval.compareTo(settings.flushInterval()) > 0) {
+            isResting = true;
+            timers.startTimerWithFixedDelay(Tick.INSTANCE, interval);
+        }
+    }
+
+    private void recordWork() {
+        lastWorkNanos = System.nanoTime();
+        store.setWakeUp(null);
+        if (isResting) {
+            isResting = false;
+            timers.startTimerWithFixedDelay(Tick.INSTANCE, settings.flushInterval());
+        }
+    }
+
+    private void recordWorkUnlessRoutine(ReplicationMessage message) {
+        if (!(message instanceof ReplicationMessage.Summary summary && summary.isInSync())) {
+            recordWork();
+        }
     }
 
     private Behavior<Command> runReplicatorTick() {
@@ -247,7 +299,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onFlush(Flush request) {
-        store.drainDirtyShards(replicator::onLocalWrite);
+        store.drainDirtyShards(this::onLocalWrite);
         long requestId = promises.registerLevelRequest(request.level(), request.promise());
         replicator.requestFlush(System.nanoTime(), requestId, request.level(), request.timeout());
         return runReplicatorTick();
@@ -275,6 +327,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private Behavior<Command> onCatchUpWithToken(CatchUpWithToken request) {
         long requestId = promises.registerSessionCatchUp(request.promise());
         replicator.requestCatchUp(System.nanoTime(), requestId, request.token(), request.timeout());
+        recordWork();
         return this;
     }
 
@@ -289,6 +342,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor));
         replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);
         replicator.nextLogTask(System.nanoTime()).ifPresent(task -> task.dispatchTo(this));
+        if (!promises.isEmpty() || stats.bufferedBytes > 0) {
+            recordWork();
+        }
         return this;
     }
 
@@ -315,6 +371,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onLogTaskFinished(LogTaskFinished ended) {
+        recordWork();
         ended.resultHandler.accept(replicator);
         return runReplicatorTick();
     }
@@ -326,11 +383,13 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
             return this;
         }
         stats.received.increment();
+        recordWorkUnlessRoutine(envelope.message());
         replicator.receive(System.nanoTime(), from, envelope.message()).forEach(this::send);
         return processReplicatorResults();
     }
 
     private Behavior<Command> onMembershipEvent(MembershipEvent event) {
+        recordWork();
         knownMembers = knownMembers.updatedWith(event);
         replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
         remoteReplicators.keySet().retainAll(knownMembers.current());
@@ -348,6 +407,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private Behavior<Command> onClose() {
         onTick();
+        recordWork();
         replicator.close(System.nanoTime()).forEach(this::send);
         timers.startSingleTimer(CloseTimeout.INSTANCE, CLOSE_TIMEOUT);
         return stopIfDrained(closingBehavior());
@@ -364,6 +424,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private void send(AddressedMessage outgoing) {
         stats.sent.increment();
+        recordWorkUnlessRoutine(outgoing.message());
         remoteReplicators
                 .computeIfAbsent(outgoing.to(), this::resolveRemoteReplicator)
                 .tell(new Envelope(self.uid(), outgoing.to().uid(), outgoing.message()));

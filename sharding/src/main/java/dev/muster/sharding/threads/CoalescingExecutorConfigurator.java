@@ -3,8 +3,10 @@ package dev.muster.sharding.threads;
 import com.typesafe.config.Config;
 import dev.muster.sharding.foundation.threads.CoalescingExecutor;
 import java.time.Duration;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;
 import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
@@ -23,6 +25,7 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
     private static final int PROCESSORS_PER_EAGER_WORKER = 4;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
 
     private final int maxWorkers;
 
@@ -46,6 +49,15 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
         int processors = Runtime.getRuntime().availableProcessors();
         int eagerWorkers = Math.min(maxWorkers, Math.max(1, processors / PROCESSORS_PER_EAGER_WORKER));
         return () -> new CoalescingExecutor(
-                Executors.newCachedThreadPool(threads), eagerWorkers, maxWorkers, CHECK_INTERVAL);
+                new ThreadPoolExecutor(
+                        0,
+                        Integer.MAX_VALUE,
+                        KEEP_ALIVE.toNanos(),
+                        TimeUnit.NANOSECONDS,
+                        new SynchronousQueue<>(),
+                        threads),
+                eagerWorkers,
+                maxWorkers,
+                CHECK_INTERVAL);
     }
 }

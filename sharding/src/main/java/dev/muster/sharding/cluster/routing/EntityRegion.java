@@ -10,6 +10,7 @@ import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
@@ -21,6 +22,7 @@ import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
 import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.foundation.threads.OnDemandTimer;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -50,6 +52,9 @@ public final class EntityRegion implements EntityGateway {
     private static final FiniteDuration REGION_STATS_TIMEOUT = FiniteDuration.apply(2, TimeUnit.SECONDS);
     private static final Duration STATS_QUERY_TIMEOUT = Duration.ofSeconds(3);
 
+    /** Just above the first backoff of a locate request, so that its retry is due at the timer's first run. */
+    private static final Duration LOCATE_RETRY_INTERVAL = Duration.ofMillis(65);
+
     private static final int MAX_UNANSWERED_REPORTED = 128;
 
     private final ShardingNode node;
@@ -59,6 +64,7 @@ public final class EntityRegion implements EntityGateway {
     private final ShardMessageExtractor extractor;
     private final List<ShardRouter> routers;
     private final HeldMessages.Counts heldMessageCounts;
+    private final OnDemandTimer locateRetryTimer;
     private final HotKeysTracker hotKeys;
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
@@ -89,6 +95,13 @@ public final class EntityRegion implements EntityGateway {
         this.extractor = new ShardMessageExtractor(settings.shards());
         this.hotKeys = new HotKeysTracker(settings.shards());
         this.heldMessageCounts = new HeldMessages.Counts(typeContext.settings().heldMessages());
+        this.locateRetryTimer = new OnDemandTimer(
+                OnDemandTimer.delayed(
+                        node.system().scheduler(),
+                        LOCATE_RETRY_INTERVAL,
+                        node.system().dispatchers().lookup(StreamTransport.DISPATCHER)),
+                this::retryLocateRequests,
+                () -> heldMessageCount() > 0);
         this.routers = IntStream.range(0, settings.shards())
                 .mapToObj(shard -> new ShardRouter(this, new ShardId(shard)))
                 .toList();
@@ -240,9 +253,14 @@ public final class EntityRegion implements EntityGateway {
         hotKeys.tick(nowNanos);
     }
 
+    void onMessageHeld() {
+        locateRetryTimer.arm();
+    }
+
     /** Repeats the locate requests that are due, for shards with held messages. */
-    void retryLocateRequests(long nowNanos) {
+    private void retryLocateRequests() {
         if (heldMessageCount() > 0) {
+            long nowNanos = System.nanoTime();
             routers.forEach(router -> router.tick(nowNanos));
         }
     }

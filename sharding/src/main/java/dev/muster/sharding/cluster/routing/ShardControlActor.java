@@ -30,7 +30,6 @@ import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 final class ShardControlActor extends AbstractActorWithTimers {
     static final String NAME = "muster-sharding";
     private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
-    private static final Duration LOCATE_RETRY_INTERVAL = Duration.ofMillis(50);
 
     private final ShardingNode node;
 
@@ -41,8 +40,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
     record GracePeriodElapsed(ShardRouter router, long gracePeriodId) implements NoSerializationVerificationNeeded {}
 
     private enum Timer implements NoSerializationVerificationNeeded {
-        TICK,
-        ASK_AGAIN
+        TICK
     }
 
     private ShardControlActor(ShardingNode node) {
@@ -60,7 +58,6 @@ final class ShardControlActor extends AbstractActorWithTimers {
         Cluster.get(getContext().getSystem())
                 .subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberDowned.class, MemberRemoved.class);
         getTimers().startTimerWithFixedDelay(Timer.TICK, Timer.TICK, TICK_INTERVAL);
-        getTimers().startTimerWithFixedDelay(Timer.ASK_AGAIN, Timer.ASK_AGAIN, LOCATE_RETRY_INTERVAL);
     }
 
     @Override
@@ -99,7 +96,6 @@ final class ShardControlActor extends AbstractActorWithTimers {
                         GracePeriodElapsed.class,
                         elapsed -> elapsed.router().onGracePeriodElapsed(elapsed.gracePeriodId()))
                 .matchEquals(Timer.TICK, tick -> node.tick(System.nanoTime()))
-                .matchEquals(Timer.ASK_AGAIN, timer -> node.retryLocateRequests(System.nanoTime()))
                 .match(MemberDowned.class, this::onMemberRemoved)
                 .match(MemberRemoved.class, this::onMemberRemoved)
                 .build();

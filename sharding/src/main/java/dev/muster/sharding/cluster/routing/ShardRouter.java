@@ -218,6 +218,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             heldSinceNanos = System.nanoTime();
         }
         heldMessages.addHandedBack(delivery);
+        region.onMessageHeld();
         applyOutputs(route.onMessageHeld(System.nanoTime()));
     }
 
@@ -471,6 +472,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             if (heldMessages.size() == 1) {
                 heldSinceNanos = System.nanoTime();
             }
+            region.onMessageHeld();
             applyOutputs(route.onMessageHeld(System.nanoTime()));
             return null;
         }

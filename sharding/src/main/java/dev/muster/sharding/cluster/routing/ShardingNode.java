@@ -527,10 +527,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         asks.onNodeRemoved(node);
     }
 
-    void retryLocateRequests(long nowNanos) {
-        regions.values().forEach(region -> region.retryLocateRequests(nowNanos));
-    }
-
     void tick(long nowNanos) {
         regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);

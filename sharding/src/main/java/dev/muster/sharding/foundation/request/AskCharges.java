@@ -57,6 +57,11 @@ final class AskCharges {
         return held + more == 0 ? null : held + more;
     }
 
+    /** Returns whether a later {@link #refresh} could have another result, even without a new charge. */
+    boolean needsRefresh() {
+        return isTight || !bytesByClass.isEmpty();
+    }
+
     /** Is called by each sweep. */
     void refresh() {
         long usedBytes = budget.usedBytes(MemoryUse.PENDING_ASKS);

@@ -11,6 +11,7 @@ import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.PendingAsk.Options;
 import dev.muster.sharding.foundation.threads.EntityExecutor;
 import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.foundation.threads.OnDemandTimer;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,8 +36,8 @@ import scala.concurrent.ExecutionContextExecutor;
  * being retried.
  *
  * <p>Most asks complete quickly, so a new ask is only pushed onto a lock-free list. A periodic sweep takes that list,
- * keeps the asks that are still pending, and expires those past their deadline. Only an ask that is sent to another
- * node gets a correlation id and an entry in a map. Thread safe.
+ * keeps the asks that are still pending, and expires those past their deadline. It runs only while there are asks. Only
+ * an ask that is sent to another node gets a correlation id and an entry in a map. Thread safe.
  */
 public final class AskRegistry implements Extension {
     /** The maximum number of asks that may stay pending across a sweep. Further asks fail as overloaded. */
@@ -90,6 +91,7 @@ public final class AskRegistry implements Extension {
     private final LargeReplies largeReplies;
     private final AskCharges charges;
     private final ShardingStats counters;
+    private final OnDemandTimer sweepTimer;
 
     /**
      * Creates a registry that expires asks only when its owner calls {@link #sweep}.
@@ -102,6 +104,16 @@ public final class AskRegistry implements Extension {
             EntityExecutor threads,
             ProtocolRegistry protocols,
             MemoryBudget budget) {
+        this(system, executor, threads, protocols, budget, sweep -> {});
+    }
+
+    private AskRegistry(
+            ActorSystem system,
+            ExecutionContextExecutor executor,
+            EntityExecutor threads,
+            ProtocolRegistry protocols,
+            MemoryBudget budget,
+            Executor afterSweepPeriod) {
         this.budget = budget;
         this.charges = new AskCharges(budget);
         this.largeReplies = new LargeReplies(budget, task -> threads.executor().execute(task));
@@ -112,13 +124,18 @@ public final class AskRegistry implements Extension {
         this.protocols = protocols;
         this.counters = ShardingStats.of(system);
         this.scheduler = system.scheduler();
+        this.sweepTimer = new OnDemandTimer(afterSweepPeriod, this::sweep, this::needsSweep);
     }
 
     private static AskRegistry start(ExtendedActorSystem system) {
         ExecutionContextExecutor executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
         AskRegistry asks = new AskRegistry(
-                system, executor, EntityThreads.of(system), ProtocolRegistry.of(system), MemoryBudget.of(system));
-        system.scheduler().scheduleWithFixedDelay(SWEEP_PERIOD, SWEEP_PERIOD, asks::sweep, executor);
+                system,
+                executor,
+                EntityThreads.of(system),
+                ProtocolRegistry.of(system),
+                MemoryBudget.of(system),
+                OnDemandTimer.delayed(system.scheduler(), SWEEP_PERIOD, executor));
         system.registerOnTermination(asks::expireAll);
         return asks;
     }
@@ -150,6 +167,7 @@ public final class AskRegistry implements Extension {
         if (recent.add(ask) >= MAX_UNSWEPT_ASKS) {
             sweep();
         }
+        sweepTimer.arm();
         if (isTerminated) {
             ask.fail(ReplyStatus.NOT_OWNER, "This node has stopped; nothing was done");
         }
@@ -236,6 +254,7 @@ public final class AskRegistry implements Extension {
             throw new Overloaded(recordRefusal(target.protocol().name() + " [" + entityId + "]"));
         }
         charges.charge(holder, bytes);
+        sweepTimer.arm();
         IdempotentCalls.Id id = new IdempotentCalls.Id(target.protocol().name(), entityId, key.text());
         idempotentCalls.add(id, call);
         return call.start(() -> {
@@ -338,6 +357,10 @@ public final class AskRegistry implements Extension {
         }
         isFull = longRunning.size() > MAX_PENDING_ASKS;
         charges.refresh();
+    }
+
+    private synchronized boolean needsSweep() {
+        return !recent.isEmpty() || !longRunning.isEmpty() || charges.needsRefresh();
     }
 
     /**

@@ -24,6 +24,10 @@ final class RecentAsks {
         return approximateSize;
     }
 
+    boolean isEmpty() {
+        return latest.get() == null;
+    }
+
     /**
      * Empties the stack and returns the newest ask. {@link PendingAsk#unlinkPrevious} leads from it to the older ones.
      */

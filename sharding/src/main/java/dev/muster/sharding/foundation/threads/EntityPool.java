@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.threads;
 
 import dev.muster.membership.threads.NodeThreads;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -13,6 +14,8 @@ import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * task. The JDK splits a stream according to {@link ForkJoinPool#getParallelism}, so in a large tier a single stream
  * would have enough subtasks to block every thread. All tiers therefore report the same small parallelism.
  *
- * <p>{@link #execute} is thread safe. Only the watchdog calls {@link #adjustTier}.
+ * <p>{@link #execute} is thread safe. Only the watchdog calls {@link #adjustTier} and {@link #awaitWork}.
  */
 final class EntityPool implements Executor {
     private static final int GROWTH_FACTOR = 4;
@@ -49,6 +52,8 @@ final class EntityPool implements Executor {
 
     /** Limits the subtasks of one stream to half of the largest tier. */
     private final int streamParallelism;
+
+    private final AtomicReference<@Nullable Thread> sleepingWatchdog = new AtomicReference<>();
 
     private volatile Tier current;
     private int highestUsedTier;
@@ -85,6 +90,28 @@ final class EntityPool implements Executor {
         } catch (RejectedExecutionException stopped) {
             afterShutdown.execute(work);
         }
+        if (sleepingWatchdog.get() != null) {
+            LockSupport.unpark(sleepingWatchdog.getAndSet(null));
+        }
+    }
+
+    /**
+     * Parks the calling thread until the next task arrives, if the pool is idle and has shrunk to its first tier. May
+     * return early.
+     */
+    void awaitWork(Duration timeout) {
+        if (isAtRest()) { // Checking twice spares the callers of a busy pool from ever seeing a sleeping watchdog.
+            sleepingWatchdog.set(Thread.currentThread());
+            if (isAtRest()) {
+                LockSupport.parkNanos(timeout.toNanos());
+            }
+            sleepingWatchdog.set(null);
+        }
+    }
+
+    /** A fork-join pool may count as quiescent while a thread is in a managed block, as in {@code await}. */
+    private boolean isAtRest() {
+        return current.index == 0 && isQuiescent() && threads.stream().allMatch(ThreadProgress::isIdle);
     }
 
     /** Returns the live threads. */
@@ -153,7 +180,7 @@ final class EntityPool implements Executor {
                     size + MAX_SPARE_THREADS,
                     /* minimumRunnable= */ 1,
                     /* saturate= */ pool -> true,
-                    index == 0 ? 60 : 1, // Before JDK 22, only one idle thread ends per keep-alive time.
+                    index == 0 ? 10 : 1, // Before JDK 22, only one idle thread ends per keep-alive time.
                     TimeUnit.SECONDS);
             this.index = index;
             this.size = size;

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 
 /**
  * The threads on which one node runs user code. The journal, routing and membership never use them. A watchdog thread
- * samples the entity pool, lets it grow while handlers block, and reports those handlers. Thread safe.
+ * samples the entity pool while it has work, lets it grow while handlers block, and reports those handlers. Thread safe.
  */
 public final class EntityThreads implements Extension, EntityExecutor {
     /** The id of the Pekko dispatcher on the entity pool. It exists once {@link #of} has been called. */
@@ -32,6 +32,9 @@ public final class EntityThreads implements Extension, EntityExecutor {
     private static final Logger LOG = OneLineLogger.of(EntityThreads.class);
     private static final PerSystemExtensionId<EntityThreads> ID = new PerSystemExtensionId<>(EntityThreads::new);
     private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
+
+    /** Bounds the delay of a missed wake-up, because a fork-join pool only estimates whether it is idle. */
+    private static final Duration MAX_WATCHDOG_SLEEP = Duration.ofSeconds(1);
 
     /** A burst that drains faster than this does not take the node out of the load balancer. */
     private static final long SATURATION_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
@@ -63,9 +66,12 @@ public final class EntityThreads implements Extension, EntityExecutor {
                 system.dispatcher());
         system.dispatchers()
                 .registerConfigurator(DISPATCHER, new PoolDispatcher(DISPATCHER, system.dispatchers(), pool));
-        system.registerOnTermination(() -> isStopped = true);
-        owner.newThread(system.name() + "-muster-entity-watchdog", this::runWatchdog)
-                .start();
+        Thread watchdog = owner.newThread(system.name() + "-muster-entity-watchdog", this::runWatchdog);
+        system.registerOnTermination(() -> {
+            isStopped = true;
+            LockSupport.unpark(watchdog);
+        });
+        watchdog.start();
     }
 
     public static EntityThreads of(ClassicActorSystemProvider system) {
@@ -179,6 +185,9 @@ public final class EntityThreads implements Extension, EntityExecutor {
                 belowLimitNanos = nowNanos;
             }
             isSaturated = nowNanos - belowLimitNanos >= SATURATION_GRACE_NANOS;
+            if (blocked.isEmpty() && !isStopped) {
+                pool.awaitWork(MAX_WATCHDOG_SLEEP);
+            }
         }
         pool.shutdown();
         blockingCalls.values().forEach(BlockingCalls::stop);

@@ -47,6 +47,29 @@ class EntityPoolTest {
     }
 
     @Test
+    void a_task_wakes_the_sleeping_watchdog() {
+        Thread watchdog = new Thread(() -> pool.awaitWork(Duration.ofHours(1)));
+        watchdog.start();
+        await().atMost(PATIENCE).until(() -> watchdog.getState() == Thread.State.TIMED_WAITING);
+
+        pool.execute(database::block);
+
+        await().atMost(PATIENCE).until(() -> !watchdog.isAlive());
+    }
+
+    @Test
+    void the_watchdog_does_not_sleep_while_a_task_awaits_a_future() {
+        CompletableFuture<String> reply = new CompletableFuture<>();
+        pool.execute(reply::join);
+        await().atMost(PATIENCE).until(() -> pool.threads().stream().anyMatch(ThreadProgress::isInManagedBlock));
+
+        CompletableFuture<Void> watchdog = CompletableFuture.runAsync(() -> pool.awaitWork(Duration.ofHours(1)));
+
+        assertThat(watchdog).succeedsWithin(PATIENCE);
+        reply.complete("done");
+    }
+
+    @Test
     void grows_no_further_than_its_limit_and_shrinks_when_nothing_blocks() {
         IntStream.range(0, 100).forEach(i -> pool.execute(database::block));
         for (int started : new int[] {2, 2 + 8, 2 + 8 + 20}) {
