@@ -2,6 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import java.time.Duration;
@@ -26,26 +27,42 @@ final class KeyedCounters {
         this.count = count;
     }
 
+    List<String> ids() {
+        return IntStream.range(0, count).mapToObj(id -> "c" + id).toList();
+    }
+
+    /** Returns the number of the next increment. One that was {@linkplain #send sent} early is not applied twice. */
+    long nextIncrement() {
+        return increments + 1;
+    }
+
     /** Increments every counter through {@code client}, repeating the requests until all are acknowledged. */
     void increment(ClusterNode client) {
+        increment(client, Cluster.PATIENCE);
+    }
+
+    /** Like {@link #increment(ClusterNode)}, but starts no further attempt after {@code patience}. */
+    void increment(ClusterNode client, Duration patience) {
         long expected = ++increments;
         AtomicReference<List<Long>> totals = new AtomicReference<>();
-        cluster.await("every counter accepts increment " + expected, Cluster.PATIENCE, () -> {
-            totals.set(incrementAll(client, count, expected));
+        cluster.await("every counter accepts increment " + expected, patience, () -> {
+            totals.set(incrementAll(client, ids(), expected));
             return true;
         });
         assertThat(totals.get()).hasSize(count).containsOnly(expected);
     }
 
-    private static List<Long> incrementAll(ClusterNode client, int count, long number) {
-        return client.call(node -> IntStream.range(0, count)
-                .mapToObj(id -> node.entity(Counter.class, "c" + id)
-                        .once("increment-" + number)
-                        .ask(new Counter.Add(1), TIMEOUT)
-                        .toCompletableFuture())
-                .toList()
-                .stream()
+    private static List<Long> incrementAll(ClusterNode client, List<String> ids, long number) {
+        return client.call(node -> ids.stream().map(id -> send(node, id, number)).toList().stream()
                 .map(CompletableFuture::join)
                 .toList());
+    }
+
+    /** Sends the increment with this number to one counter. Runs in a node's JVM. */
+    static CompletableFuture<Long> send(Node node, String id, long number) {
+        return node.entity(Counter.class, id)
+                .once("increment-" + number)
+                .ask(new Counter.Add(1), TIMEOUT)
+                .toCompletableFuture();
     }
 }

@@ -34,6 +34,10 @@ import org.junit.jupiter.api.TestInstance;
  *
  * <p>It needs the whole machine for several minutes, so its name keeps it out of the normal build. Run it with
  * {@code .ci/full large}.
+ *
+ * <p>One test uses the default timings instead, and prints the phases of a recovery. It starts {@code -Dlarge.nodes}
+ * nodes (default 5) one by one, but only while they use less than {@code -Dlarge.max-load} (default 0.8) of the
+ * processors. If it stops early, it measures the size that it has reached and then fails.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LargeClusterRun {
@@ -48,6 +52,15 @@ class LargeClusterRun {
     private static final Duration IDLE_WARM_UP = Duration.ofSeconds(40);
 
     private static final Duration IDLE_MEASUREMENT = Duration.ofSeconds(30);
+
+    /** How long the test with default timings keeps adding nodes. */
+    private static final Duration GROWTH_LIMIT = Duration.ofSeconds(200);
+
+    /** With default timings, a step that takes this long shows that the machine is overloaded. */
+    private static final Duration STEP_LIMIT = Duration.ofSeconds(40);
+
+    /** A new node keeps the compilers busy, so the load gets this many samples of a second to come down. */
+    private static final int LOAD_SAMPLES = 10;
 
     /**
      * With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. These values
@@ -86,6 +99,13 @@ class LargeClusterRun {
                     .shards(SHARDS)
                     .entity(Counter.class, Counter::new)
                     .entity(Ledger.class, Ledger::new);
+        }
+    }
+
+    static final class DefaultTimings implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.profile(Profile.LAN).joinTimeout(STEP_LIMIT).shards(SHARDS).entity(Counter.class, Counter::new);
         }
     }
 
@@ -133,10 +153,86 @@ class LargeClusterRun {
         Audit.requireValid(cluster, cluster.node("n1"), history);
     }
 
-    private void formAndServe(Cluster testCluster) {
+    @Test
+    @ClusterTest(nodes = 1, autoStart = false, setup = DefaultTimings.class)
+    void recovers_from_kills_with_default_timings(Cluster testCluster) {
+        int size = Integer.getInteger("large.nodes", 5);
+        assertThat(size).as("large.nodes").isBetween(3, 32);
+        use(testCluster);
+        grow(size, Double.parseDouble(System.getProperty("large.max-load", "0.8")));
+        assertThat(cluster.nodes()).as("nodes that this machine carries").hasSizeGreaterThanOrEqualTo(3);
+        counters.increment(cluster.node("n1"), STEP_LIMIT);
+        reportIdleCost(Duration.ofSeconds(10), Duration.ofSeconds(10));
+
+        timeRecovery();
+
+        assertThat(cluster.nodes().size())
+                .as("nodes that this machine carries; the recovery succeeded at that size")
+                .isEqualTo(size);
+    }
+
+    private void grow(int size, double maxLoad) {
+        long beginNanos = System.nanoTime();
+        while (true) {
+            cluster.start();
+            cluster.awaitAllUp(STEP_LIMIT);
+            reportSince(beginNanos, "up");
+            if (cluster.nodes().size() == size) {
+                return;
+            }
+            if (System.nanoTime() - beginNanos > GROWTH_LIMIT.toNanos()) {
+                report("adding no more nodes, because " + GROWTH_LIMIT.toSeconds() + " s have passed");
+                return;
+            }
+            double load = sampleLoad();
+            for (int sample = 1; sample < LOAD_SAMPLES && load >= maxLoad; sample++) {
+                load = sampleLoad();
+            }
+            report("the nodes use " + Math.round(100 * load) + "% of the processors");
+            if (load >= maxLoad) {
+                report("adding no more nodes, because the processors have no room");
+                return;
+            }
+        }
+    }
+
+    /** Returns the share of all processors that the nodes use during the next second. */
+    private double sampleLoad() {
+        Duration cpuBefore = cpuTime();
+        long beginNanos = System.nanoTime();
+        stayIdle(Duration.ofSeconds(1));
+        double processors = (double) cpuTime().minus(cpuBefore).toNanos() / (System.nanoTime() - beginNanos);
+        return processors / Runtime.getRuntime().availableProcessors();
+    }
+
+    /** Kills up to five nodes, but only a minority, and reports the phases even if the recovery fails. */
+    private void timeRecovery() {
+        List<ClusterNode> killed =
+                oldestAndFirst(Math.min(BATCH_SIZE, (cluster.nodes().size() - 1) / 2));
+        List<ClusterNode> survivors = nodesExcept(killed);
+        ClusterNode client = survivors.get(survivors.size() - 1);
+        // The client learns the owners of all shards before the clock starts.
+        counters.increment(client, STEP_LIMIT);
+
+        RecoveryPhases phases = new RecoveryPhases(cluster, counters, client, killed);
+        runTogether(killed, ClusterNode::kill);
+        try {
+            phases.awaitRecovery(STEP_LIMIT);
+            cluster.awaitUp(survivors, STEP_LIMIT);
+            counters.increment(client, STEP_LIMIT);
+        } finally {
+            phases.describe().forEach(this::report);
+        }
+    }
+
+    private void use(Cluster testCluster) {
         cluster = testCluster;
         counters = new KeyedCounters(cluster, COUNTERS);
         cluster.usePostgresql(store.createDatabase());
+    }
+
+    private void formAndServe(Cluster testCluster) {
+        use(testCluster);
         long beginNanos = System.nanoTime();
         cluster.startInitialNodes();
         cluster.awaitAllUp();
@@ -160,16 +256,20 @@ class LargeClusterRun {
     }
 
     private void reportIdleCost() {
+        reportIdleCost(IDLE_WARM_UP, IDLE_MEASUREMENT);
+    }
+
+    private void reportIdleCost(Duration warmUp, Duration measurement) {
         List<ClusterNode> nodes = cluster.nodes();
         Set<Long> pids = nodes.stream().map(ClusterNode::pid).collect(Collectors.toSet());
         IntPredicate isNodePort =
                 port -> nodes.stream().anyMatch(node -> node.address().endsWith(":" + port));
-        stayIdle(IDLE_WARM_UP);
+        stayIdle(warmUp);
 
         SocketTraffic trafficBefore = SocketTraffic.of(pids);
         Duration cpuBefore = cpuTime();
         long beginNanos = System.nanoTime();
-        stayIdle(IDLE_MEASUREMENT);
+        stayIdle(measurement);
         Duration cpu = cpuTime().minus(cpuBefore);
         double nodeSeconds = nodes.size() * (System.nanoTime() - beginNanos) / 1e9;
         SocketTraffic traffic = SocketTraffic.of(pids);
@@ -196,11 +296,7 @@ class LargeClusterRun {
 
     /** Kills the node of the shard coordinators and four others, and then starts them all again at the same time. */
     private void loseFiveNodes(Load load) {
-        ClusterNode oldest = OldestMember.of(cluster);
-        List<ClusterNode> killed = Stream.concat(Stream.of(oldest), cluster.nodes().stream())
-                .distinct()
-                .limit(BATCH_SIZE)
-                .toList();
+        List<ClusterNode> killed = oldestAndFirst(BATCH_SIZE);
         List<ClusterNode> survivors = nodesExcept(killed);
         load.use(survivors);
 
@@ -216,6 +312,13 @@ class LargeClusterRun {
         cluster.awaitAllUp();
         reportSince(beginNanos, "their successors are up");
         counters.increment(killed.get(0));
+    }
+
+    private List<ClusterNode> oldestAndFirst(int count) {
+        return Stream.concat(Stream.of(OldestMember.of(cluster)), cluster.nodes().stream())
+                .distinct()
+                .limit(count)
+                .toList();
     }
 
     private void restartEachNode(Load load) {

@@ -3,6 +3,7 @@ package dev.muster.suites;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
+import java.util.function.Predicate;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.Member;
@@ -20,12 +21,21 @@ final class OldestMember {
     }
 
     private static String address(Node node) {
+        return hostAndPort(among(node, address -> true));
+    }
+
+    /** Returns the oldest of the members whose {@code host:port} matches. Runs in a node's JVM. */
+    static Address among(Node node, Predicate<String> isCandidate) {
         Iterable<Member> members =
                 org.apache.pekko.cluster.Cluster.get(node.system()).state().getMembers();
-        Address oldest = StreamSupport.stream(members.spliterator(), false)
+        return StreamSupport.stream(members.spliterator(), false)
+                .filter(member -> isCandidate.test(hostAndPort(member.address())))
                 .min(Member.ageOrdering())
                 .orElseThrow()
                 .address();
-        return oldest.getHost().orElseThrow() + ":" + oldest.getPort().orElseThrow();
+    }
+
+    private static String hostAndPort(Address address) {
+        return address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow();
     }
 }
