@@ -150,13 +150,13 @@ class FanOutStorageTest {
     @Test
     void the_kit_shows_the_results_that_only_patches_contain() {
         try (ApplicationKit app = ApplicationKit.of(node(FanOutStorageTest::blockLastItem, 1, Kind.CALL), 1)) {
-            app.entity(Batch.class, "b").await(Batch.start(Plan.of(Kind.CALL, false, 43)));
+            app.entity(Batch.class, "b").await(Batch.start(Plan.of(Kind.CALL, false, 48)));
             app.advance(Duration.ofSeconds(5));
 
             Plan stored = (Plan) ((WorkflowState<?>) app.state(Batch.class, "b")).currentPlan();
 
             assertThat(storeOf(app).dataOf(LOG_ID).journal()).isNotEmpty();
-            assertThat(stored.results()).hasSize(42);
+            assertThat(stored.results()).hasSize(47);
             assertThat(app.ids(Batch.class)).containsExactly("b");
         }
     }
@@ -164,7 +164,7 @@ class FanOutStorageTest {
     @Test
     void a_recovery_during_a_fan_out_does_not_rewrite_the_state() {
         try (ApplicationKit app = ApplicationKit.of(node(FanOutStorageTest::blockLastItem, 1, Kind.CALL), 1)) {
-            app.entity(Batch.class, "b").await(Batch.start(Plan.of(Kind.CALL, false, 43)));
+            app.entity(Batch.class, "b").await(Batch.start(Plan.of(Kind.CALL, false, 48)));
             app.advance(Duration.ofSeconds(5));
             Object checkpoint = storeOf(app).dataOf(RECORD_ID).stateRecord().orElseThrow();
 

@@ -47,8 +47,8 @@ class NodeLeavesNoThreadsTest {
                         "muster-muster-entity-watchdog",
                         "muster-muster-subscriber-watchdog",
                         "muster-sqlite-writer",
-                        "muster-crdt-answers",
-                        "muster-web")
+                        "muster-crdt-answers")
+                .anyMatch(name -> name.startsWith("muster-web-io"))
                 .anyMatch(name -> name.startsWith("muster-consumer-audit-"));
         await().atMost(PROMPTLY).untilAsserted(() -> assertThat(threadNames()).isEmpty());
     }

@@ -127,7 +127,7 @@ class LiveStreamsTest {
                 assertThat(progress.readLine()).isEqualTo("open");
                 long openMillis = (System.nanoTime() - startNanos) / 1_000_000;
                 long streamThreads = Thread.getAllStackTraces().keySet().stream()
-                        .filter(thread -> thread.getName().equals("muster-events"))
+                        .filter(thread -> thread.getName().startsWith("muster-events"))
                         .count();
                 int threads = ManagementFactory.getThreadMXBean().getThreadCount();
                 long bytesEach = (usedHeap() - heapBefore) / count;
