@@ -8,11 +8,14 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * A loopback proxy in front of a test server that breaks the connection of one statement. New connections then wait for
@@ -29,6 +32,9 @@ final class FaultyProxy implements AutoCloseable {
         /** The server receives the request only when {@link #deliverLateRequest} is called. */
         LATE_REQUEST
     }
+
+    /** The name and the text in a Parse message. Later requests contain only the name. */
+    private static final Pattern NAMED_STATEMENT = Pattern.compile("(S_\\d+\0)([^\0]+)\0");
 
     private record Trap(String function, Fault fault) {}
 
@@ -92,11 +98,17 @@ final class FaultyProxy implements AutoCloseable {
         sockets.add(server);
         AtomicReference<Fault> hit = new AtomicReference<>();
         spawn(() -> relayResponses(server, client, hit));
+        Map<String, String> textsByName = new HashMap<>();
         byte[] buffer = new byte[1 << 16];
         for (int length; (length = client.getInputStream().read(buffer)) > 0; ) {
+            String request = new String(buffer, 0, length, ISO_8859_1);
+            NAMED_STATEMENT
+                    .matcher(request)
+                    .results()
+                    .forEach(parse -> textsByName.putIfAbsent(parse.group(1), parse.group(2)));
             Trap armed = trap.get();
             if (armed != null
-                    && new String(buffer, 0, length, ISO_8859_1).contains(armed.function())
+                    && findLastStatement(request, armed.function(), textsByName) >= 0
                     && trap.compareAndSet(armed, null)) {
                 hit.set(armed.fault());
                 isBroken.complete(true);
@@ -104,15 +116,22 @@ final class FaultyProxy implements AutoCloseable {
                     client.close();
                     get(mayDeliver);
                 }
-                int sent = armed.fault() == Fault.LOST_COMMIT
-                        ? new String(buffer, 0, length, ISO_8859_1).lastIndexOf("COMMIT")
-                        : length;
+                int sent =
+                        armed.fault() == Fault.LOST_COMMIT ? findLastStatement(request, "COMMIT", textsByName) : length;
                 server.getOutputStream().write(buffer, 0, sent);
                 return;
             }
             server.getOutputStream().write(buffer, 0, length);
         }
         server.close();
+    }
+
+    /** Returns where a request last sends or names a statement that contains a word, or -1. */
+    private static int findLastStatement(String request, String word, Map<String, String> textsByName) {
+        return textsByName.entrySet().stream()
+                .filter(statement -> statement.getValue().contains(word))
+                .mapToInt(statement -> request.lastIndexOf(statement.getKey()))
+                .reduce(request.lastIndexOf(word), Math::max);
     }
 
     private void relayResponses(Socket server, Socket client, AtomicReference<Fault> hit) throws IOException {

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
+import org.postgresql.PGConnection;
 
 /** Opens connections, and refuses servers on which the store's guarantees would not hold. */
 public final class Connector {
@@ -60,6 +61,23 @@ public final class Connector {
     /** Opens a connection for {@link Transaction}, which does not depend on the server's {@code synchronous_commit}. */
     static Connection openForSession(PostgresqlSettings settings) throws SQLException {
         return open(settings, false);
+    }
+
+    /**
+     * Returns whether the store may switch on named statements. They are session state, which a pooler in transaction
+     * mode mixes up between clients. Such a pooler has to route cancel requests itself, so at login it announces a
+     * made-up process id instead of the backend's. The choice of a data source or of the URL is left as it is.
+     */
+    static boolean allowsNamedStatements(Connection connection, PostgresqlSettings settings) throws SQLException {
+        if (settings.dataSource() != null || settings.url().matches(".*[?&]prepareThreshold=.*")) {
+            return false;
+        }
+        try (PreparedStatement query = connection.prepareStatement("SELECT pg_backend_pid()");
+                ResultSet backend = query.executeQuery()) {
+            return backend.next()
+                    && backend.getInt(1)
+                            == connection.unwrap(PGConnection.class).getBackendPID();
+        }
     }
 
     private static Connection open(PostgresqlSettings settings, boolean usesCommitDefault) throws SQLException {
@@ -154,8 +172,7 @@ public final class Connector {
         properties.setProperty("socketTimeout", Long.toString(settings.timeout().toSeconds()));
         properties.setProperty("tcpKeepAlive", "true");
         properties.setProperty("socketFactory", AbortableSocketFactory.class.getName());
-        // Named statements are session state, which a pooler in transaction mode mixes up between clients. The server
-        // caches the plans of the store's functions anyway.
+        // The connection may lead to a pooler; see allowsNamedStatements.
         properties.setProperty("prepareThreshold", "0");
         // Error messages would otherwise quote users' data.
         properties.setProperty("logServerErrorDetail", "false");

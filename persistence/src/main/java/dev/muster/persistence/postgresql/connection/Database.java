@@ -202,7 +202,8 @@ public final class Database implements AutoCloseable {
                                 + " now holds another store than the one that this node started with; restore that one, or restart all nodes");
             }
             upgrader.onConnected(connection);
-            Session session = new Session(connection, this, counter);
+            Session session =
+                    new Session(connection, this, counter, Connector.allowsNamedStatements(connection, settings));
             requireAcknowledgedWrites(session);
             return session;
         } catch (SQLException | RuntimeException unusable) {
@@ -289,7 +290,7 @@ public final class Database implements AutoCloseable {
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the node must stop in any case.
     private void recordLoss() {
         try (Connection connection = Connector.openForSession(settings)) {
-            Session session = new Session(connection, this, new WriteCounter());
+            Session session = new Session(connection, this, new WriteCounter(), false);
             session.query("SELECT muster.record_loss(?, ?)", session.withAcknowledgedWrites(), row -> {});
         } catch (SQLException | RuntimeException failed) {
             LOG.error(

@@ -8,8 +8,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary, and leaves
- * no state in the server's session, so a pooler may sit in between. SQL is written for the schema {@code muster}.
+ * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary. A pooler may
+ * sit in between, so only a direct connection leaves state in the server's session: the named statements of its writes.
+ * SQL is written for the schema {@code muster}.
  */
 public final class Session {
     private static final String START_WRITER = """
@@ -32,16 +33,16 @@ public final class Session {
         T map(ResultSet row) throws SQLException;
     }
 
-    Session(Connection connection, Database database, WriteCounter counter) {
+    Session(Connection connection, Database database, WriteCounter counter, boolean namesWrites) {
         this.connection = connection;
         this.database = database;
         this.counter = counter;
-        this.transaction = new Transaction(connection, database.settings());
+        this.transaction = new Transaction(connection, database.settings(), namesWrites);
     }
 
     /** Runs a statement whose loss need not be detected. */
     public void query(String sql, List<?> arguments, RowHandler handler) throws SQLException {
-        transaction.commit(sql, arguments, () -> {}, handler);
+        transaction.commit(sql, arguments, handler);
     }
 
     /** Like {@link #query}, but returns the rows. */
@@ -110,6 +111,6 @@ public final class Session {
         all.add(count.writerId());
         all.add(count.writes());
         all.addAll(arguments);
-        transaction.commit(sql, all, () -> counter.onAcknowledged(count), handler);
+        transaction.commitWrite(sql, all, () -> counter.onAcknowledged(count), handler);
     }
 }

@@ -8,6 +8,7 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGStatement;
 import org.postgresql.jdbc.PgConnection;
 import org.postgresql.util.PSQLWarning;
 
@@ -18,6 +19,9 @@ import org.postgresql.util.PSQLWarning;
  * and a reload may have changed the settings. Each transaction therefore chooses its isolation level, and starts with a
  * guard that rejects a standby, limits waits for locks and makes the commit durable. All of that ends with the
  * transaction, and none of it depends on the schema's version.
+ *
+ * <p>Parsing and planning the guard and the call takes about a third of the server's time for a single write, so writes
+ * use named statements where the connection allows it. The guard still runs in every transaction.
  */
 final class Transaction {
     /** Starts the text of every statement, so that {@link Housekeeping} recognizes the store's backends. */
@@ -37,8 +41,10 @@ final class Transaction {
     private final String schema;
     private final String marker;
     private final String opening;
+    private final boolean namesWrites;
 
-    Transaction(Connection connection, PostgresqlSettings settings) {
+    Transaction(Connection connection, PostgresqlSettings settings, boolean namesWrites) {
+        this.namesWrites = namesWrites;
         this.connection = connection;
         this.schema = settings.schema();
         this.marker = PostgresqlSchema.qualify(MARKER, schema);
@@ -69,20 +75,29 @@ final class Transaction {
         }
     }
 
-    /** Commits a statement. Calls {@code onCommitted} before the handler, which may fail. */
-    void commit(String sql, List<?> arguments, Runnable onCommitted, Session.RowHandler handler) throws SQLException {
-        run(sql, "COMMIT", arguments, onCommitted, handler);
+    void commit(String sql, List<?> arguments, Session.RowHandler handler) throws SQLException {
+        run(sql, "COMMIT", false, arguments, () -> {}, handler);
+    }
+
+    /** Commits a call of a function that writes. Calls {@code onCommitted} before the handler, which may fail. */
+    void commitWrite(String sql, List<?> arguments, Runnable onCommitted, Session.RowHandler handler)
+            throws SQLException {
+        run(sql, "COMMIT", namesWrites, arguments, onCommitted, handler);
     }
 
     /** Runs a statement only to find out whether it fails. */
     void rehearse(String sql, List<?> arguments) throws SQLException {
-        run(sql, "ROLLBACK", arguments, () -> {}, row -> {});
+        run(sql, "ROLLBACK", false, arguments, () -> {}, row -> {});
     }
 
-    private void run(String sql, String ending, List<?> arguments, Runnable onEnded, Session.RowHandler handler)
+    private void run(
+            String sql, String ending, boolean isNamed, List<?> arguments, Runnable onEnded, Session.RowHandler handler)
             throws SQLException {
         try (PreparedStatement statement =
                 prepareScript(connection, opening + PostgresqlSchema.qualify(sql, schema) + "\n;" + marker + ending)) {
+            if (isNamed) {
+                statement.unwrap(PGStatement.class).setPrepareThreshold(1);
+            }
             int index = 1;
             for (Object argument : arguments) {
                 statement.setObject(index++, argument);
