@@ -146,6 +146,20 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- A baseline for ./muster bench hot-entity. -->
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
+      <version>1.1.1</version>
+      <scope>runtime</scope>
+      <exclusions>
+        <!-- This module depends on a newer version. -->
+        <exclusion>
+          <groupId>com.zaxxer</groupId>
+          <artifactId>HikariCP</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- The baseline for ./muster bench api, with Spring MVC below, at the versions of Spring Boot 4.2. -->
     <dependency>
       <groupId>org.apache.tomcat.embed</groupId>

@@ -11,6 +11,7 @@ import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
+import dev.muster.benchmarks.lifecycle.HotEntityBenchmark;
 import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;
 import dev.muster.benchmarks.locks.LockBenchmark;
@@ -18,6 +19,7 @@ import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchRun;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.membership.IdleCostBenchmark;
+import dev.muster.benchmarks.membership.IdleNodeBenchmark;
 import dev.muster.benchmarks.membership.LeaseCostBenchmark;
 import dev.muster.benchmarks.memory.MemoryBenchmark;
 import dev.muster.benchmarks.micro.JmhRunner;
@@ -74,11 +76,19 @@ public final class Bench {
                     "cost of creating, writing, passivating and recovering stored entities",
                     LifecycleBenchmark::run),
             new Case(
+                    "hot-entity",
+                    "writes to one entity, with and without group commit, compared with Pekko",
+                    HotEntityBenchmark::run),
+            new Case(
                     "overload", "useful replies at up to ten times the capacity, and recovery", OverloadBenchmark::run),
             new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),
             new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
             new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),
             new Case("membership", "traffic and CPU time of an idle cluster member", IdleCostBenchmark::run),
+            new Case(
+                    "idle",
+                    "CPU time and threads of a complete idle node, compared with Pekko",
+                    IdleNodeBenchmark::run),
             new Case("leases", "CPU time of the lease protocol with up to 1,000 members", LeaseCostBenchmark::run),
             new Case(
                     "pages",

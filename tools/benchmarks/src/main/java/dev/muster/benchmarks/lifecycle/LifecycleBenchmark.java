@@ -9,9 +9,7 @@ import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
 import dev.muster.benchmarks.process.NamedValues;
-import dev.muster.cassandra.CassandraServer;
 import dev.muster.harness.WorkDirectory;
-import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,7 +65,7 @@ public final class LifecycleBenchmark {
                     "entities",
                     name.equals("cassandra") ? new Defaults("3000", "300") : new Defaults("100000", "1000"),
                     2_000_000);
-            Optional<String> unavailable = unavailableReason(name);
+            Optional<String> unavailable = LifecycleStore.unavailableReason(name);
             if (unavailable.isPresent() && !options.has("stores")) {
                 sheet.addNote("skipped " + name + ": " + unavailable.get());
                 continue;
@@ -86,14 +84,6 @@ public final class LifecycleBenchmark {
                 WorkDirectory.deleteRecursively(directory);
             }
         }
-    }
-
-    private static Optional<String> unavailableReason(String store) {
-        return switch (store) {
-            case "postgresql" -> PostgresqlServer.unavailableReason();
-            case "cassandra" -> CassandraServer.findJavaIncompatibility();
-            default -> Optional.empty();
-        };
     }
 
     private void measure(List<String> modes, int round) throws IOException, InterruptedException {

@@ -4,6 +4,8 @@ import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.benchmarks.store.BenchStore;
+import dev.muster.sharding.EntitySettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -48,8 +50,8 @@ public final class LifecycleNode {
     private NamedValues start(NamedValues store) {
         BenchNodeConfig nodeConfig = BenchNodeConfig.fromParams(params);
         wallets = params.getString("subject").equals("muster")
-                ? new MusterWallets(nodeConfig, store, counts)
-                : new PekkoWallets(nodeConfig, store, counts, inFlight);
+                ? new MusterWallets(nodeConfig, store, counts, EntitySettings.defaults())
+                : new PekkoWallets(nodeConfig, BenchStore.pluginConfig(store), counts, inFlight);
         return NamedValues.empty();
     }
 

@@ -5,6 +5,7 @@ import dev.muster.benchmarks.process.ProcessTreeCpuTime;
 import dev.muster.benchmarks.store.BenchPostgresqlServer;
 import dev.muster.benchmarks.store.BenchStore;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,6 +34,14 @@ record LifecycleStore(
     private static final int IN_FLIGHT = 500;
     /** With more, conditional writes time out on a server that shares a few processors with the node. */
     private static final int CASSANDRA_IN_FLIGHT = 64;
+
+    static Optional<String> unavailableReason(String store) {
+        return switch (store) {
+            case "postgresql" -> PostgresqlServer.unavailableReason();
+            case "cassandra" -> CassandraServer.findJavaIncompatibility();
+            default -> Optional.empty();
+        };
+    }
 
     static LifecycleStore start(String name, Path directory) throws IOException, InterruptedException {
         return switch (name) {

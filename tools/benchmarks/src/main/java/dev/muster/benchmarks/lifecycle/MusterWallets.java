@@ -16,9 +16,8 @@ public final class MusterWallets implements Wallets {
 
     private final Node node;
 
-    MusterWallets(BenchNodeConfig nodeConfig, NamedValues store, Counts counts) {
-        EntitySettings settings = EntitySettings.defaults()
-                .withAskTimeout(ASK_TIMEOUT)
+    MusterWallets(BenchNodeConfig nodeConfig, NamedValues store, Counts counts, EntitySettings base) {
+        EntitySettings settings = base.withAskTimeout(ASK_TIMEOUT)
                 .withCapacity(MAX_ENTITIES)
                 .withPassivateAfter(nodeConfig.passivateAfter());
         node = BenchStore.configure(Node.named("bench"), store)
@@ -30,6 +29,14 @@ public final class MusterWallets implements Wallets {
     @Override
     public CompletableFuture<Long> deposit(String id) {
         return node.entity(Wallet.class, id).ask(new Wallet.Deposit(1)).toCompletableFuture();
+    }
+
+    /** Deposits with an idempotency key. */
+    CompletableFuture<Long> depositOnce(String id, String key) {
+        return node.entity(Wallet.class, id)
+                .once(key)
+                .ask(new Wallet.Deposit(1))
+                .toCompletableFuture();
     }
 
     @Override

@@ -1,10 +1,9 @@
 package dev.muster.benchmarks.lifecycle;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.StockPekkoNode;
-import dev.muster.benchmarks.process.NamedValues;
-import dev.muster.benchmarks.store.BenchStore;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -21,7 +20,7 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * Pekko's {@link EventSourcedBehavior} under Cluster Sharding, on Muster's journal and snapshot plugins. Its event is a
+ * Pekko's {@link EventSourcedBehavior} under Cluster Sharding, on the given persistence plugins. Its event is a
  * plain {@code Long}, which is the cheapest to serialize.
  */
 final class PekkoWallets implements Wallets {
@@ -34,13 +33,11 @@ final class PekkoWallets implements Wallets {
     private record Command(long cents, ActorRef<Long> replyTo) {}
 
     /** Lets as many entities recover at once as there are requests in flight; Pekko's default of 50 limits batches. */
-    PekkoWallets(BenchNodeConfig nodeConfig, NamedValues store, Counts counts, int inFlight) {
+    PekkoWallets(BenchNodeConfig nodeConfig, Config plugins, Counts counts, int inFlight) {
         system = StockPekkoNode.start(
                 nodeConfig,
-                BenchStore.pluginConfig(store)
-                        .withValue(
-                                "pekko.persistence.max-concurrent-recoveries",
-                                ConfigValueFactory.fromAnyRef(inFlight)));
+                plugins.withValue(
+                        "pekko.persistence.max-concurrent-recoveries", ConfigValueFactory.fromAnyRef(inFlight)));
         sharding = ClusterSharding.get(Adapter.toTyped(system));
         sharding.init(Entity.of(KEY, context -> new Wallet(context.getEntityId(), counts)));
     }

@@ -65,11 +65,16 @@ public final class BenchCluster implements AutoCloseable {
 
     /** Adds a note with the processor count, the Java version and the JVM flags to the sheet. */
     public static void describeMachine(ResultSheet sheet) {
-        sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()
-                + ", each node with " + String.join(" ", JVM_FLAGS));
+        describeMachine(sheet, JVM_FLAGS);
     }
 
-    /** Adds the note of {@link #describeMachine} and a note with Pekko's non-default settings. */
+    /** Adds the same note for nodes that run with other flags, or with none. */
+    public static void describeMachine(ResultSheet sheet, List<String> jvmFlags) {
+        sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()
+                + ", each node with " + (jvmFlags.isEmpty() ? "the default JVM settings" : String.join(" ", jvmFlags)));
+    }
+
+    /** Adds the note of {@link #describeMachine(ResultSheet)} and a note with Pekko's non-default settings. */
     public static void describeMachineAndPekko(ResultSheet sheet) {
         describeMachine(sheet);
         sheet.addNote("stock Pekko: " + StockPekkoNode.describeSettings());

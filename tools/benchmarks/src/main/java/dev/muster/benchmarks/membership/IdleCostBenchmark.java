@@ -1,5 +1,6 @@
 package dev.muster.benchmarks.membership;
 
+import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.ResultSheet;
@@ -11,7 +12,7 @@ import java.util.List;
 /** The {@code membership} case. Measures the traffic and CPU time per member in idle clusters of several sizes. */
 public final class IdleCostBenchmark {
     /** The upper limit of {@code --nodes}. A small machine can run only about nine JVMs. */
-    private static final int MAX_NODES = 32;
+    static final int MAX_NODES = 32;
 
     private IdleCostBenchmark() {}
 
@@ -24,8 +25,7 @@ public final class IdleCostBenchmark {
         // Remoting starts to compress names after its first minute, and advertises new compression tables every minute.
         Duration settleTime = Duration.ofSeconds(options.intValue("settle", new Defaults("70", "2"), 3600));
         sheet.setColumnOrder(labels);
-        sheet.addNote(Runtime.getRuntime().availableProcessors() + " processors, Java " + Runtime.version()
-                + ", each node with " + String.join(" ", IdleCluster.JVM_FLAGS));
+        BenchCluster.describeMachine(sheet, IdleCluster.JVM_FLAGS);
         sheet.addNote("all figures are per member and per second");
         for (int size : sizes) {
             for (int round = 0; round < rounds; round++) {

@@ -29,8 +29,13 @@ final class IdleCostRates {
             rates.put("bytes of " + category.title(), meanRate(before, after, category.name()));
         }
         rates.put("messages", meanRate(before, after, "messages"));
-        rates.put("CPU ms", meanRate(before, after, "cpu") / NANOS_IN_MILLI);
+        rates.put("CPU ms", cpuMillis(before, after));
         return rates;
+    }
+
+    /** Returns the mean CPU time per member and second. */
+    static double cpuMillis(List<NamedValues> before, List<NamedValues> after) {
+        return meanRate(before, after, "cpu") / NANOS_IN_MILLI;
     }
 
     private static double meanRate(List<NamedValues> before, List<NamedValues> after, String name) {

@@ -31,7 +31,7 @@ public final class MemberNode {
 
     private final Cluster cluster;
 
-    private MemberNode(Cluster cluster) {
+    MemberNode(Cluster cluster) {
         this.cluster = cluster;
     }
 
@@ -56,7 +56,7 @@ public final class MemberNode {
         return NamedValues.empty();
     }
 
-    private NamedValues awaitMembers(int expectedMembers) throws InterruptedException {
+    NamedValues awaitMembers(int expectedMembers) throws InterruptedException {
         long deadline = System.nanoTime() + JOIN_TIMEOUT.toNanos();
         while (countReachableMembers() != expectedMembers) {
             if (System.nanoTime() - deadline >= 0) {
@@ -72,7 +72,7 @@ public final class MemberNode {
      * Returns this node's traffic and CPU time so far. Fails if a member is unreachable, because that causes extra
      * traffic and invalidates the result.
      */
-    private NamedValues readUsage(int expectedMembers) {
+    NamedValues readUsage(int expectedMembers) {
         if (countReachableMembers() != expectedMembers) {
             throw new IllegalStateException(
                     "Only " + countReachableMembers() + " of " + expectedMembers + " members were up and reachable");

@@ -17,7 +17,7 @@ import org.HdrHistogram.Histogram;
  * <p>With several writers, each write starts from the callback of the previous one. A single writer is instead a
  * blocking caller, so that its latency includes the hand-offs to and from the subject's threads, if it has any.
  */
-final class ClosedLoopWrites {
+public final class ClosedLoopWrites {
     private final Histogram latencyNanos = new ConcurrentHistogram(3);
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private final AtomicInteger activeWriters;
@@ -29,7 +29,7 @@ final class ClosedLoopWrites {
     }
 
     /** Starts writes for the given time and waits for the last of them. Throws as soon as one fails. */
-    static NamedValues run(List<Writer> writers, Duration duration) {
+    public static NamedValues run(List<Writer> writers, Duration duration) {
         long cpuBefore = HostMachine.processCpuNanos();
         long startNanos = System.nanoTime();
         ClosedLoopWrites round = new ClosedLoopWrites(writers.size(), startNanos + duration.toNanos());

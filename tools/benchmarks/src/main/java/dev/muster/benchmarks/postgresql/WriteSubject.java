@@ -3,7 +3,7 @@ package dev.muster.benchmarks.postgresql;
 import java.util.concurrent.CompletableFuture;
 
 /** One way of storing events in PostgreSQL. It lives until its JVM exits. */
-interface WriteSubject {
+public interface WriteSubject {
     int PAYLOAD_BYTES = 200;
 
     /** Prepares a new id for writing, for example by acquiring its journal fence. This step is not measured. */

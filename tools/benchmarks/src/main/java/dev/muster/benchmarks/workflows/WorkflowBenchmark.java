@@ -82,7 +82,7 @@ public final class WorkflowBenchmark {
 
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         WorkflowBenchmark benchmark = new WorkflowBenchmark(options, sheet);
-        BenchCluster.describeMachine(sheet);
+        BenchCluster.describeMachine(sheet, List.of());
         sheet.setColumnOrder(SUBJECTS);
         try (BenchPostgresqlServer postgresql = BenchPostgresqlServer.start();
                 TemporalDevServer temporal =
@@ -129,10 +129,7 @@ public final class WorkflowBenchmark {
     private void startSubject(String name, NamedValues server, DoubleSupplier serverCpuSeconds)
             throws IOException, InterruptedException {
         BenchProcess child = BenchProcess.startAndAwaitReady(
-                name,
-                WorkflowNode.class,
-                BenchCluster.JVM_FLAGS,
-                NamedValues.empty().with("subject", name));
+                name, WorkflowNode.class, List.of(), NamedValues.empty().with("subject", name));
         subjects.add(new Subject(name, child, serverCpuSeconds));
         child.ask("connect", server, COMMAND_TIMEOUT);
     }
