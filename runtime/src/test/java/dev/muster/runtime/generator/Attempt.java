@@ -23,6 +23,12 @@ final class Attempt {
     /** The changes to the model that take effect if the attempt commits. */
     final List<Runnable> onCommit = new ArrayList<>();
 
+    /** The uncommitted writes in the state that the handler saw, which is empty without group commit. */
+    List<Attempt> predecessors = List.of();
+
+    /** The number of marks in the state that the handler saw. */
+    int marksSeen;
+
     boolean isCommitted;
     boolean hasThenRun;
     boolean hasRunAfterCommit;
@@ -47,6 +53,20 @@ final class Attempt {
         this.time = time;
         this.generation = generation;
         this.failingSite = failingSite;
+    }
+
+    /** Returns whether the handler saw uncommitted state, as a later member of a group does. */
+    boolean isGrouped() {
+        return !predecessors.isEmpty();
+    }
+
+    /** Returns whether its reply and side effects may be released: all that it saw and wrote has committed. */
+    boolean mayBeVisible() {
+        return (changesState() ? isCommitted : !isDoomed()) && hasCommittedPredecessors();
+    }
+
+    boolean hasCommittedPredecessors() {
+        return predecessors.stream().allMatch(predecessor -> predecessor.isCommitted);
     }
 
     boolean changesState() {

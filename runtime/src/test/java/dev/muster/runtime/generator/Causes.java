@@ -66,6 +66,10 @@ final class Causes {
         if (isParked && input.channel.storesReply() && previous.instance == next.instance) {
             return false;
         }
+        if (mayHaveLostItsGroup(previous, next)) {
+            model.countIf(previous.isGrouped(), RarePath.GROUP_MEMBER_RAN_AGAIN);
+            return true;
+        }
         if (mayBeBlocked(previous) || (isParked && mayHaveLeftMemory(previous))) {
             return true;
         }
@@ -86,6 +90,18 @@ final class Causes {
                         || (next.generation > previous.generation && hasFaultSince(previous.time))
                         || hasLostErasureReply(previous);
         };
+    }
+
+    /** If an instance fails, the next one handles the requests of its group that have had no effect. */
+    private boolean mayHaveLostItsGroup(Attempt previous, Attempt next) {
+        return model.has(Feature.GROUP_COMMIT)
+                && !previous.isCommitted
+                && previous.instance != next.instance
+                && (hasRestartSince(previous.time)
+                        || (previous.isGrouped()
+                                && !model.entity(previous.input.target)
+                                        .lastFailure
+                                        .isBefore(previous.time)));
     }
 
     /** A handler runs again after it has waited for an erasure or for room in the outbox. */

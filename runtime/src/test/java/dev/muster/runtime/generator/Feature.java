@@ -54,7 +54,9 @@ public enum Feature {
     MUTABLE_STATE(0.4),
     ACTIVATION_PIPES(0.2),
     /** An operator retries and discards overdue messages and reminders. */
-    MESSAGE_OPERATOR(0.3);
+    MESSAGE_OPERATOR(0.3),
+    /** Both entity types use group commit, and the workload includes bursts of requests to one entity. */
+    GROUP_COMMIT(0.3);
 
     private final double probability;
 
@@ -69,10 +71,11 @@ public enum Feature {
                 List.of(INJECTED_FAULTS, RESTARTS, RELEASES, FAILING_CODE, BROKEN_CODE, FAILING_RECOVERY, FULL_OUTBOX));
     }
 
-    static Set<Feature> select(RandomGenerator random) {
+    /** Draws {@link #GROUP_COMMIT} from a source of its own, so that it does not shift the seed's other numbers. */
+    static Set<Feature> select(RandomGenerator random, RandomGenerator groupCommitRandom) {
         Set<Feature> features = EnumSet.noneOf(Feature.class);
         for (Feature feature : values()) {
-            if (random.nextDouble() < feature.probability) {
+            if ((feature == GROUP_COMMIT ? groupCommitRandom : random).nextDouble() < feature.probability) {
                 features.add(feature);
             }
         }

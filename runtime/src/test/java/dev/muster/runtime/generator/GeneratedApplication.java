@@ -30,7 +30,7 @@ public final class GeneratedApplication implements GeneratedScenario {
     /** Generates the application of a seed. */
     public GeneratedApplication(long seed) {
         SplittableRandom source = new SplittableRandom(~seed);
-        features = Feature.select(source);
+        features = Feature.select(source, new SplittableRandom(seed));
         model = new Model(features);
         random = new ActionGenerator(source.split(), features);
         // These models draw numbers while faults strike. Separate sources keep the workload the same during shrinking.
@@ -110,6 +110,9 @@ public final class GeneratedApplication implements GeneratedScenario {
         EntitySettings settings = EntitySettings.defaults();
         if (mayRemember && random.has(Feature.REMEMBERED)) {
             settings = settings.withRemember(Remember.ENTITIES);
+        }
+        if (random.has(Feature.GROUP_COMMIT)) {
+            settings = settings.withGroupCommit();
         }
         if (random.has(Feature.SMALL_CAPACITY)) {
             settings = settings.withCapacity(random.between(1, 2))

@@ -244,6 +244,18 @@ final class Model {
                 entity.marks);
     }
 
+    /** Returns the writes at the end of a state that the same instance may still commit in a group. */
+    private List<Attempt> uncommittedWritesIn(EntityModel entity, Ledger state, Object instance) {
+        if (!has(Feature.GROUP_COMMIT)) {
+            return List.of();
+        }
+        return state.attempts().stream()
+                .skip(entity.marks.size())
+                .map(this::attempt)
+                .filter(write -> write.instance == instance && !write.isCommitted && !write.isDoomed())
+                .toList();
+    }
+
     /** Returns whether the parked request that started a pipe has been resent and has started another. */
     private boolean isStartedAgain(Input pipe) {
         return pipe.cause != null
@@ -261,7 +273,9 @@ final class Model {
     Attempt beginAttempt(Address address, Input input, Ledger state, Object instance) {
         EntityModel entity = entity(address);
         require(input.target.equals(address), "An input must reach its own entity", input, address);
-        requireCurrent(entity, state);
+        List<Attempt> predecessors = uncommittedWritesIn(entity, state, instance);
+        requireCurrent(
+                entity, new Ledger(state.attempts().subList(0, state.attempts().size() - predecessors.size())));
         requireDeliverable(entity, input);
         boolean mayOutliveInstance =
                 input.channel == Channel.PIPE && input.number >= entity.lastActivationPipe && !isStartedAgain(input);
@@ -279,6 +293,10 @@ final class Model {
                 : new Attempt(attempts.size(), input, input.action.outcome(), now(), entity.generation, site);
         countIf(!input.attempts.isEmpty() && !input.isRepeating, RarePath.ATTEMPT_REPEATED);
         attempt.instance = instance;
+        attempt.predecessors = predecessors;
+        attempt.marksSeen = state.attempts().size();
+        countIf(attempt.isGrouped() && attempt.isDoomed(), RarePath.GROUP_ENDED_BY_THROW);
+        countIf(attempt.isGrouped() && attempt.outcome == Outcome.READ, RarePath.GROUP_WITH_READ);
         if (!input.attempts.isEmpty()) {
             Attempt previous = input.attempts.get(input.attempts.size() - 1);
             require(causes.explainRepeat(previous, attempt), "A handler must not run again without a cause", previous);
@@ -296,11 +314,7 @@ final class Model {
         if (cause == null) {
             return;
         }
-        require(
-                cause.changesState() ? cause.isCommitted : !cause.isDoomed(),
-                "A handler that did not commit must have no effect",
-                input,
-                cause);
+        require(cause.mayBeVisible(), "A handler that did not commit must have no effect", input, cause);
         if (input.channel == Channel.MESSAGE) {
             for (Input earlier : entity(cause.input.target).sent.getOrDefault(entity.address, List.of())) {
                 require(
@@ -332,7 +346,11 @@ final class Model {
         }
         Input input = attempt.input;
         EntityModel entity = entity(input.target);
-        require(attempt.equals(entity.lastAttempt), "A write must commit before the next handler runs", attempt);
+        if (has(Feature.GROUP_COMMIT)) {
+            requireValidMember(entity, attempt);
+        } else {
+            require(attempt.equals(entity.lastAttempt), "A write must commit before the next handler runs", attempt);
+        }
         require(!attempt.isDoomed(), "A handler that threw must not commit", attempt);
         require(!input.isRefused, "A refused request must have no effect", attempt);
         requireOnlyOutcome(attempt);
@@ -353,6 +371,32 @@ final class Model {
         if (++input.commits == 1) {
             input.onFirstCommit.run();
         }
+    }
+
+    private void requireValidMember(EntityModel entity, Attempt attempt) {
+        require(
+                entity.lastAttempt != null && attempt.instance == entity.lastAttempt.instance,
+                "A write must commit before another instance runs a handler",
+                attempt);
+        require(
+                attempt.hasCommittedPredecessors() && attempt.marksSeen == entity.marks.size(),
+                "A write must commit on the state that its handler saw",
+                attempt,
+                entity.marks);
+        if (!attempt.isGrouped()) {
+            return;
+        }
+        if (attempt.outcome == Outcome.ERASE) {
+            count(RarePath.GROUP_ENDED_BY_ERASURE);
+            return;
+        }
+        List<FollowUp> followUps = attempt.input.action.followUps();
+        count(entity.address.isEventSourced() ? RarePath.GROUP_OF_EVENTS : RarePath.GROUP_OF_STATES);
+        countIf(attempt.input.channel == Channel.ONCE, RarePath.GROUP_WITH_KEY);
+        countIf(attempt.input.channel == Channel.MESSAGE, RarePath.GROUP_WITH_RECEIVED_MESSAGE);
+        countIf(followUps.stream().anyMatch(FollowUp.Send.class::isInstance), RarePath.GROUP_WITH_SENT_MESSAGE);
+        countIf(followUps.stream().anyMatch(FollowUp.Remind.class::isInstance), RarePath.GROUP_WITH_REMINDER);
+        countIf(entity.address.isEventSourced() && has(Feature.FREQUENT_SNAPSHOTS), RarePath.GROUP_WITH_SNAPSHOT);
     }
 
     private void requireInOrder(EntityModel entity, Input input) {
@@ -417,8 +461,8 @@ final class Model {
         countIf(attempt.isDeferred && now().isAfter(attempt.time.plusSeconds(7)), RarePath.DEFERRED_BEYOND_RESEND);
         require(attempt.input.equals(input), "A reply must belong to its request", input, attempt);
         require(
-                attempt.changesState() ? attempt.isCommitted : !attempt.isDoomed(),
-                "An acknowledged write must have committed",
+                attempt.mayBeVisible(),
+                "A reply must wait for the commit of all that its handler saw and wrote",
                 attempt);
         requireOnlyOutcome(attempt);
     }
@@ -428,6 +472,10 @@ final class Model {
         if (reason.startsWith(Interpreter.REJECTION_PREFIX)) {
             Attempt attempt = attempt(Integer.parseInt(reason.substring(Interpreter.REJECTION_PREFIX.length())));
             require(attempt.input.equals(input), "A rejection must belong to its request", input, attempt);
+            require(
+                    attempt.hasCommittedPredecessors(),
+                    "A rejection must wait for the commit of all that its handler saw",
+                    attempt);
             requireOnlyOutcome(attempt);
         } else if (reason.equals("discarded by an operator")) {
             require(input.mayBeDiscarded, "Only an operator may discard a message", input);

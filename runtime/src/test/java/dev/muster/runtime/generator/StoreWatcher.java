@@ -16,6 +16,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Reads what each step has committed from the simulated store, and reports it to the models. */
 final class StoreWatcher {
@@ -79,25 +81,33 @@ final class StoreWatcher {
             model.onErased(entity);
             return;
         }
+        // The marks of each committed attempt. The attempts of a group take effect in the order in which they ran.
+        Map<Integer, List<Integer>> committed = new TreeMap<>();
         for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
             if (entry.payload() instanceof StoredEvent stored) {
                 Mark mark = (Mark) protocolOf(Journaled.class).decodeEvent(stored.event());
-                model.onCommit(model.attempt(mark.attempt()));
-                entity.marks.add(mark.attempt());
+                committed
+                        .computeIfAbsent(mark.attempt(), any -> new ArrayList<>())
+                        .add(mark.attempt());
                 entity.events.put(entry.sequenceNr(), mark.attempt());
+            } else if (entry.payload() instanceof StoredDeliveryState stored) {
+                for (DeliveryEntry part : stored.part().entries()) {
+                    readDeliveryEntry(part, cause -> committed.putIfAbsent(cause.number, new ArrayList<>()));
+                }
             }
         }
-        for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
-            if (entry.payload() instanceof StoredDeliveryState stored) {
-                stored.part().entries().forEach(this::readDeliveryEntry);
-            }
-        }
+        committed.forEach((number, marks) -> {
+            Attempt attempt = model.attempt(number);
+            model.countIf(marks.isEmpty() && !attempt.isCommitted, RarePath.WRITE_WITHOUT_EVENTS);
+            model.onCommit(attempt);
+            entity.marks.addAll(marks);
+        });
         model.countIf(data.latestSnapshot(Long.MAX_VALUE).isPresent(), RarePath.SNAPSHOT_STORED);
         model.countIf(data.journal().firstKey() % GENERATION_SPACING > 1, RarePath.OLD_EVENTS_DELETED);
     }
 
     /** Recognizes a write without events by the inputs that it stores. */
-    private void readDeliveryEntry(DeliveryEntry entry) {
+    private void readDeliveryEntry(DeliveryEntry entry, Consumer<Attempt> onCommit) {
         Object request = null;
         // A reminder without a request holds a response whose handler has to wait.
         if (entry instanceof DeliveryEntry.Reminder reminder
@@ -113,8 +123,7 @@ final class StoreWatcher {
         model.countIf(entry instanceof DeliveryEntry.SenderEvicted, RarePath.INBOX_EVICTION);
         if (request instanceof Interpreter.InputRequest stored) {
             Attempt cause = Objects.requireNonNull(model.input(stored.input()).cause);
-            model.countIf(!cause.isCommitted, RarePath.WRITE_WITHOUT_EVENTS);
-            model.onCommit(cause);
+            onCommit.accept(cause);
             if (entry instanceof DeliveryEntry.OutgoingMessage message) {
                 model.entity(cause.input.target).sentByNumber.put(message.number(), model.input(stored.input()));
             }
@@ -127,16 +136,16 @@ final class StoreWatcher {
             return;
         }
         List<Integer> marks = ((Ledger) protocolOf(Stateful.class).decodeState(stored.state())).attempts();
-        if (marks.size() > entity.marks.size()) {
-            int last = marks.get(marks.size() - 1);
-            model.onCommit(model.attempt(last));
-            entity.marks.add(last);
+        while (marks.size() > entity.marks.size()) {
+            int next = marks.get(entity.marks.size());
+            model.onCommit(model.attempt(next));
+            entity.marks.add(next);
         }
         model.require(marks.equals(entity.marks), "A write must extend the stored state", entity.address, marks);
         if (model.has(Feature.MESSAGE_OPERATOR) || model.has(Feature.DEFERRED_REPLIES)) {
             stored.deliveryState().entries().stream()
                     .filter(DeliveryEntry.OutgoingMessage.class::isInstance)
-                    .forEach(this::readDeliveryEntry);
+                    .forEach(entry -> readDeliveryEntry(entry, model::onCommit));
         }
     }
 

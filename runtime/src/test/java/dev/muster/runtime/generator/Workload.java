@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Drives one generated application through four phases: random requests under faults, a period without faults in which
@@ -151,30 +152,46 @@ final class Workload {
     }
 
     private void performRandomOperation() {
-        if (random.sometimes(Feature.RESTARTS, 0.1)) {
+        if (random.sometimes(Feature.GROUP_COMMIT, 0.3)) {
+            sendBurst();
+        } else if (random.sometimes(Feature.RESTARTS, 0.1)) {
             disturb(app::restart);
         } else if (random.sometimes(Feature.RELEASES, 0.05)) {
             disturb(() -> app.switchTo(releases.next()));
         } else if (random.sometimes(Feature.FAILING_RECOVERY, 0.15)) {
             model.planRecoveryFailures(random.between(1, 3));
-        } else if (random.sometimes(Feature.FULL_INBOX, 0.12)) {
+        } else if (random.sometimes(Feature.FULL_INBOX, 0.12) || random.sometimes(Feature.GROUP_COMMIT, 0.05)) {
             sendFromCrowd();
         } else if (random.sometimes(Feature.WORKFLOWS, 0.45)) {
             operateWorkflow(random.workflowId());
-        } else if (random.sometimes(Feature.ONCE, 0.25) && !keyedRequests.isEmpty()) {
-            askOnce(random.pick(keyedRequests));
-        } else if (random.sometimes(Feature.ONCE, 0.5)) {
-            Input input = model.newInput(Channel.ONCE, random.address(), random.action(), null);
-            keyedRequests.add(new KeyedRequest(input, app.now()));
-            askOnce(keyedRequests.get(keyedRequests.size() - 1));
-        } else if (random.sometimes(Feature.TELLS, 0.3)) {
-            tell(newOrderedInput(Channel.TELL, random.address(), random.action()));
         } else {
-            ask(newOrderedInput(Channel.ASK, random.address(), random.action()));
+            sendRequest(random::address);
         }
     }
 
-    /** Makes more entities send to one receiver than a small inbox has room for. */
+    /** Sends so many requests to one entity that they queue behind the first write. */
+    private void sendBurst() {
+        Address target = random.address();
+        for (int left = random.between(4, 9); left > 0; left--) {
+            sendRequest(() -> target);
+        }
+    }
+
+    private void sendRequest(Supplier<Address> target) {
+        if (random.sometimes(Feature.ONCE, 0.25) && !keyedRequests.isEmpty()) {
+            askOnce(random.pick(keyedRequests));
+        } else if (random.sometimes(Feature.ONCE, 0.5)) {
+            Input input = model.newInput(Channel.ONCE, target.get(), random.action(), null);
+            keyedRequests.add(new KeyedRequest(input, app.now()));
+            askOnce(keyedRequests.get(keyedRequests.size() - 1));
+        } else if (random.sometimes(Feature.TELLS, 0.3)) {
+            tell(newOrderedInput(Channel.TELL, target.get(), random.action()));
+        } else {
+            ask(newOrderedInput(Channel.ASK, target.get(), random.action()));
+        }
+    }
+
+    /** Makes more entities send to one receiver than a small inbox has room for. Their messages can form a group. */
     private void sendFromCrowd() {
         FollowUp send = new FollowUp.Send(random.address(), Action.WRITE, null, false);
         Action action = new Action(Outcome.WRITE, 1, List.of(send), Trouble.NONE);
@@ -267,6 +284,7 @@ final class Workload {
             model.count(RarePath.ASK_TIMED_OUT);
         } else if (failure instanceof WriteFailed) {
             model.count(RarePath.WRITE_FAILED);
+            model.countIf(input.attempts.stream().anyMatch(Attempt::isGrouped), RarePath.GROUP_WRITE_FAILED);
             model.require(model.causes().hasFaultSince(Instant.EPOCH), "A write must not fail without a fault", input);
         } else {
             model.require(failure instanceof EntityFailed, "An ask must fail in a documented way", input, failure);

@@ -11,6 +11,9 @@
  * exactly which attempts have committed. The model never predicts an order. It checks that whatever happens is allowed,
  * and at the end that everything that had to happen did.
  *
+ * <p>With group commit, a handler may see the uncommitted writes of its own instance. Its write must then commit on
+ * exactly that state, and nothing that it produces may be visible before those writes have committed.
+ *
  * <p>Some seeds of every generator run with a tiny memory budget. Callers may then be refused, but everything that was
  * accepted must still finish. With any budget, a node that has no work left must have released all of it.
  *
