@@ -7,6 +7,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.Routes;
 import dev.muster.samples.Counter;
+import dev.muster.sharding.EntitySettings;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -47,7 +48,7 @@ public final class DemoNode {
         }
         AtomicReference<@Nullable DemoPages> servedPages = new AtomicReference<>();
         Node node = configureNode(options, System.getenv())
-                .entity(Counter.class, Counter::new)
+                .entity(Counter.class, Counter::new, EntitySettings.defaults().withGroupCommit())
                 .web(options.webPort(System.getenv()), (Node started, Routes routes) -> {
                     DemoPages pages = new DemoPages(started, options.name);
                     pages.registerRoutes(routes);

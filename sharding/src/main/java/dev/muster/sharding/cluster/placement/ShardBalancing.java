@@ -9,6 +9,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -24,6 +25,7 @@ public final class ShardBalancing {
     private static final int MIN_POLLS_PER_MEASUREMENT = 6;
 
     private final BiConsumer<String, String> requestReport;
+    private final Predicate<String> couldUseGroupCommit;
     private final long pollIntervalNanos;
     private final LoadBalancer loadBalancer;
     private final Map<String, CoordinatedType> types = new TreeMap<>();
@@ -46,10 +48,13 @@ public final class ShardBalancing {
      * Creates the instance of a node.
      *
      * @param requestReport asks the member at an address, the first argument, for its report on an entity type
+     * @param couldUseGroupCommit whether the warning about a hot key of the named type should recommend group commit
      */
-    public ShardBalancing(Config config, BiConsumer<String, String> requestReport) {
+    public ShardBalancing(
+            Config config, BiConsumer<String, String> requestReport, Predicate<String> couldUseGroupCommit) {
         LoadBalancingSettings settings = readSettings(config);
         this.requestReport = requestReport;
+        this.couldUseGroupCommit = couldUseGroupCommit;
         this.pollIntervalNanos =
                 Math.min(MAX_POLL_INTERVAL.toNanos(), settings.interval().toNanos() / MIN_POLLS_PER_MEASUREMENT);
         this.loadBalancer = new LoadBalancer(settings, System.nanoTime());
@@ -152,15 +157,18 @@ public final class ShardBalancing {
                 Math.round(move.hostRate()));
     }
 
-    private static void logHotKey(LoadBalancer.HotKey hotKey) {
+    private void logHotKey(LoadBalancer.HotKey hotKey) {
         LOG.warn(
-                "Hot key: {} [{}] receives {} of the {} messages per second of the overloaded node [{}]. Its shard [{}] stays there. To spread this load, split the entity.",
+                "Hot key: {} [{}] receives {} of the {} messages per second of the overloaded node [{}]. Its shard [{}] stays there. To spread this load, split the entity.{}",
                 hotKey.type(),
                 hotKey.entityId(),
                 Math.round(hotKey.entityRate()),
                 Math.round(hotKey.hostRate()),
                 hotKey.host(),
-                hotKey.shard());
+                hotKey.shard(),
+                couldUseGroupCommit.test(hotKey.type())
+                        ? " If most of the messages write, try EntitySettings.withGroupCommit() first."
+                        : "");
     }
 
     /** Also polls when the members change, because shards are then about to move. */

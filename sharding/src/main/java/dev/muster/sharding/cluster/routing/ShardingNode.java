@@ -107,7 +107,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         this.counters = ShardingStats.of(system);
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
-        this.balancing = new ShardBalancing(config, this::requestLoadReport);
+        this.balancing = new ShardBalancing(config, this::requestLoadReport, this::couldUseGroupCommit);
         this.controlActor = ShardControlActor.start(system, this);
         transport.start(this);
     }
@@ -177,6 +177,16 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     private void requestLoadReport(String address, String typeName) {
         memberAt(address).ifPresent(host -> controlActorOf(host).tell(new QueryLoad(typeName), controlActor));
+    }
+
+    /** Returns false for a type that this node does not host, because only a host has its settings. */
+    private boolean couldUseGroupCommit(String typeName) {
+        EntityRegion region = regions.get(typeName);
+        return region != null
+                && region.isHosting()
+                && region.typeContext().protocol().isPersistent()
+                && region.typeContext().protocol().process() == null
+                && !region.typeContext().usesGroupCommit();
     }
 
     /** Creates and registers the hand-off coordinator of an entity type that this node starts to host or coordinate. */

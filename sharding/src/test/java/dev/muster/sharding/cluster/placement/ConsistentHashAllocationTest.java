@@ -71,7 +71,7 @@ final class ConsistentHashAllocationTest {
                 system,
                 new ShardingSettings(SHARDS, 3),
                 "Cart",
-                new ShardBalancing(system.settings().config(), (address, type) -> polled.add(address)),
+                new ShardBalancing(system.settings().config(), (address, type) -> polled.add(address), type -> false),
                 leaving -> CompletableFuture.completedFuture(
                         leaving.values().stream().flatMap(Collection::stream).toList()));
     }

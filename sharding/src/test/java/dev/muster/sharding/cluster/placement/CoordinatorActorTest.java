@@ -144,7 +144,7 @@ class CoordinatorActorTest {
                 system,
                 ShardingSettings.defaults(),
                 "Door",
-                new ShardBalancing(system.settings().config(), (address, type) -> {}),
+                new ShardBalancing(system.settings().config(), (address, type) -> {}, type -> false),
                 due -> CompletableFuture.completedFuture(List.of()));
         ClusterShardingSettings settings = ClusterShardingSettings.create(system);
         ActorRef replicator = store.getRef();
