@@ -46,6 +46,12 @@ class GroupCommitTest {
 
         public record AddAndSend() implements Request<Counter, Long> {}
 
+        public record AddThenRelease() implements Request<Counter, Void> {}
+
+        public record AddThenFail() implements Request<Counter, Void> {}
+
+        public record RejectWaiters() implements Request<Counter, Void> {}
+
         public record Get() implements Request<Counter, Long> {}
 
         public record Refuse() implements Request<Counter, Long> {}
@@ -69,9 +75,24 @@ class GroupCommitTest {
             Waiting<Long> waiting = new Waiting<>();
             on(Add.class, add -> {
                 onHandled.run();
-                return persist(new Added(1, add.note()))
-                        .thenRun(onOutput::accept)
-                        .thenReply(total -> total);
+                return persist(new Added(1, add.note())).thenReply(total -> total);
+            });
+            on(
+                    AddThenRelease.class,
+                    add -> persist(new Added(1, ""))
+                            .thenRun(onOutput::accept)
+                            .thenRun(waiting::replyAll)
+                            .thenDone());
+            on(
+                    AddThenFail.class,
+                    add -> persist(new Added(1, ""))
+                            .thenRun(total -> {
+                                throw new IllegalStateException("planted");
+                            })
+                            .thenDone());
+            on(RejectWaiters.class, reject -> {
+                waiting.rejectAll("too late");
+                return done();
             });
             on(
                     AddAndSend.class,
@@ -112,10 +133,15 @@ class GroupCommitTest {
 
         public record Spoil() implements Request<Basket, Void> {}
 
+        public record AwaitPut() implements Request<Basket, List<Integer>> {}
+
         Basket() {
             super(new Items(new ArrayList<>()));
+            Waiting<List<Integer>> waiting = new Waiting<>();
+            on(AwaitPut.class, await -> replyLater(waiting));
             on(Put.class, put -> {
                 state().all().add(put.item());
+                waiting.replyAll(state().all());
                 return save(state()).thenReply(Items::all);
             });
             on(Spoil.class, spoil -> {
@@ -268,6 +294,41 @@ class GroupCommitTest {
                 .extracting(app::await)
                 .containsExactly(List.of(1), List.of(1, 2), List.of(1, 2, 3), List.of(1, 2, 3, 4));
         assertThat(app.await(basket.ask(new Basket.Put(5)))).containsExactly(1, 2, 3, 4, 5);
+    }
+
+    @Test
+    void a_reply_to_a_waiting_caller_is_unaffected_by_later_requests() {
+        EntityRef<Basket> basket = app.entity(Basket.class, "b");
+        CompletionStage<List<Integer>> waiter = basket.ask(new Basket.AwaitPut());
+
+        basket.tell(new Basket.Put(1));
+        basket.tell(new Basket.Put(2));
+        basket.ask(new Basket.Spoil());
+
+        assertThat(app.await(waiter)).containsExactly(1);
+    }
+
+    @Test
+    void an_action_runs_after_the_commit_and_before_the_next_handler() {
+        CompletionStage<Long> waiter = counter().ask(new Counter.Wait());
+
+        addAll(3, "");
+        counter().tell(new Counter.AddThenRelease());
+        counter().tell(new Counter.RejectWaiters());
+
+        assertThat(app.await(waiter)).isEqualTo(4);
+        assertThat(leaked).isEmpty();
+    }
+
+    @Test
+    void actions_that_throw_between_healthy_requests_cause_no_backoff() {
+        List<CompletableFuture<Long>> adds = new ArrayList<>();
+        for (int round = 0; round < 5; round++) {
+            adds.addAll(addAll(4, ""));
+            counter().ask(new Counter.AddThenFail());
+        }
+
+        assertThat(adds).extracting(app::await).hasSize(20).endsWith(24L);
     }
 
     @Test

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class DeferredReplies {
     private final EntityBehavior behavior;
     private final Set<DeferredRequest> pending = new LinkedHashSet<>();
+    private boolean hasReplied;
 
     public DeferredReplies(EntityBehavior behavior) {
         this.behavior = behavior;
@@ -39,6 +40,13 @@ public final class DeferredReplies {
      */
     public void returnUnsentReplies() {
         returnForRetry(pending.stream().filter(request -> request.hasReply).toList(), ReturnCause.WRITE_POSTPONED);
+    }
+
+    /** Returns whether a request has got its reply since the last call. */
+    public boolean takeHasReplied() {
+        boolean result = hasReplied;
+        hasReplied = false;
+        return result;
     }
 
     /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
@@ -102,6 +110,7 @@ public final class DeferredReplies {
 
         private void complete(Consumer<RequestDelivery> sendReply) {
             hasReply = true;
+            hasReplied = true;
             Runnable sendAction = () -> {
                 if (pending.remove(this)) {
                     sendReply.accept(delivery);

@@ -448,8 +448,6 @@ public final class EntityBehavior {
         if (write.actions().isEmpty()) {
             return write.outputs();
         }
-        PendingWrite ofLaterInput = pendingWrite; // The actions' side effects must not be attached to it.
-        pendingWrite = null;
         List<BehaviorOutput> outputs =
                 new ArrayList<>(write.outputs().subList(0, write.outputs().size() - 1));
         List<BehaviorOutput> failures = new ArrayList<>();
@@ -460,7 +458,6 @@ public final class EntityBehavior {
                     })
                     .forEach(output -> (output instanceof BehaviorOutput.Fail ? failures : outputs).add(output));
         }
-        pendingWrite = ofLaterInput;
         outputs.add(write.reply());
         outputs.addAll(failures);
         return outputs;

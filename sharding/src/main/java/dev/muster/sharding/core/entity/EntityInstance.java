@@ -401,6 +401,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
                 ? new AcceptedWrite(outputs, List.of(), behavior.state())
                 : observation.runInScope(behavior::acceptWrite);
         open.add(new WriteGroup.Member(delivery, observation, result, write != null), requestTypeOf(delivery));
+        if (deferredReplies != null && deferredReplies.takeHasReplied()) {
+            open.close(); // The value that it has given to other callers may be a part of a mutable state.
+        }
         observation = ActiveObservation.NONE;
         finishCurrentInput();
     }
@@ -420,7 +423,8 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
             performTailOf(ready);
             return;
         }
-        isHandlingStoredWork = false;
+        isHandlingStoredWork =
+                ready.members().stream().noneMatch(member -> member.delivery().isFromCaller());
         if (!hasLease()) { // Closing the instance returns the members to the stash.
             throw new EntityFailure(
                     mailbox.label(), new IllegalStateException("its node lost its lease before a write"));
@@ -437,7 +441,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     /**
      * Releases what the members of a committed group have held, and then continues with its tail.
      *
-     * @param onSucceeded runs between the two, unless a member has failed
+     * @param onSucceeded runs after each member that has succeeded
      */
     void onGroupCommitted(Runnable onSucceeded) {
         WriteGroup committed = Objects.requireNonNull(group);
@@ -450,6 +454,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
             isHandlingStoredWork = failure == null ? !member.delivery().isFromCaller() : isHandlingStoredWork;
             observation.onWriteCommitted();
             dispatchOutputs(observation.runInScope(() -> behavior.completeWrite(member.result())));
+            if (failure == null) {
+                onSucceeded.run();
+            }
         }
         finishOutputs();
         if (relay != null) {
@@ -462,7 +469,6 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
         if (tail == null || !tail.mayHaveChangedState()) {
             storage.afterCommit(this);
         }
-        onSucceeded.run();
         performTailOf(committed);
     }
 

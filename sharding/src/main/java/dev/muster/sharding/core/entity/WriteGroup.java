@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class WriteGroup {
     static final int MAX_MEMBERS = 256;
     static final int MAX_BYTES = 1 << 20;
+    static final int MAX_JOURNAL_ENTRIES = 1000;
 
     /** Slow handlers must not delay the first member for long. */
     private static final long MAX_OPEN_NANOS = Duration.ofMillis(10).toNanos();
@@ -57,6 +58,7 @@ final class WriteGroup {
     private boolean isFull;
     private boolean isStarted;
     private long bytes;
+    private int journalEntries;
     private long wakeupMillis = WakeupSchedule.NEVER;
 
     record Member(RequestDelivery delivery, ActiveObservation observation, AcceptedWrite result, boolean isWrite) {}
@@ -98,7 +100,8 @@ final class WriteGroup {
     }
 
     boolean hasRoomFor(EncodedWrite write, @Nullable DeliveryTracker tracker) {
-        return bytes + write.bytes() + deliveryBytesOf(tracker) <= MAX_BYTES;
+        return bytes + write.bytes() + deliveryBytesOf(tracker) <= MAX_BYTES
+                && journalEntries + write.journalEntries().size() <= MAX_JOURNAL_ENTRIES;
     }
 
     /** Adds the write of the member that is added next. The tracker must still hold its changes as pending. */
@@ -109,6 +112,7 @@ final class WriteGroup {
             bytes += write.bytes();
         }
         writes.add(write);
+        journalEntries += write.journalEntries().size();
         if (tracker != null) {
             bytes += deliveryBytesOf(tracker);
             wakeupMillis = Math.min(wakeupMillis, tracker.pendingWriteWakeupMillis(nowMillis));
@@ -131,9 +135,9 @@ final class WriteGroup {
         if (id != null) {
             keySources.add(id.source());
         }
-        // An action must not see what later requests have done to a mutable state.
+        // The next handler must follow an action, which may use the entity's fields, and the restart after a failure.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
-                || (!result.actions().isEmpty() && typeContext.protocol().hasMutableState());
+                || !result.actions().isEmpty();
         isFull |= mustBeLast || members.size() >= MAX_MEMBERS || bytes >= MAX_BYTES;
     }
 
@@ -147,6 +151,11 @@ final class WriteGroup {
             isFull = true;
             return reply;
         }
+    }
+
+    /** Lets no further request join. */
+    void close() {
+        isFull = true;
     }
 
     void endWith(Tail last) {
@@ -194,7 +203,7 @@ final class WriteGroup {
         return held;
     }
 
-    /** Closes the group, which must have a member, and returns its one write. */
+    /** Returns the one write of the group, which must have a member. */
     EncodedWrite start(EntityStorage storage) {
         isStarted = true;
         isFull = true;
