@@ -56,6 +56,7 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
         } catch (UnserializableMessage unserializable) {
             return ShardedRef.failBeforeSending(unserializable, activity);
         }
+        HeldCall held = target.holdIfInHandler();
         long startNanos = gateway.asks().platform().nanoTime();
         RetryingAsk<R> call = new RetryingAsk<R>(
                 gateway.asks(),
@@ -67,6 +68,7 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
                                 .minus(remaining),
                         sentKey,
                         trace,
+                        held,
                         send),
                 activity);
         try {

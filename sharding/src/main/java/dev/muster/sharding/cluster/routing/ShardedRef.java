@@ -223,6 +223,13 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         return fixedBody == null ? 0 : fixedBody.cbor().size();
     }
 
+    /** Returns what holds the attempts of a call that the sender's running handler makes, and otherwise null. */
+    @Nullable
+    HeldCall holdIfInHandler() {
+        HeldCall held = sender == null ? null : new HeldCall(this::sendDeferred);
+        return sender != null && held != null && sender.tryDeferSend(held) ? held : null;
+    }
+
     /**
      * Makes one attempt of an idempotent request. The caller instruments all attempts together as one activity.
      *
@@ -235,9 +242,23 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             Duration forLaterAttempts,
             DeliveryKey key,
             String trace,
+            @Nullable HeldCall held,
             @Nullable Consumer<RequestDelivery> send) {
         long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
-        return ask(request, false, timeout, (int) Math.max(0, laterMillis), key, trace, null, send);
+        int boundedMillis = (int) Math.max(0, laterMillis);
+        if (held == null || sender == null) {
+            return ask(request, false, timeout, boundedMillis, key, trace, null, send);
+        }
+        Consumer<RequestDelivery> sendReleased = send == null ? this::send : send;
+        CompletionStage<R> attempt = ask(request, false, timeout, boundedMillis, key, trace, null, delivery -> {
+            if (!held.tryHold(delivery)) {
+                sendReleased.accept(delivery);
+            }
+        });
+        if (attempt instanceof PendingAsk<?> pending) {
+            pending.setBeforeWaitAction(() -> sender.sendNowIfDeferred(held));
+        }
+        return attempt;
     }
 
     static void requireValidTimeout(Duration timeout) {

@@ -401,7 +401,8 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
                 ? new AcceptedWrite(outputs, List.of(), behavior.state())
                 : observation.runInScope(behavior::acceptWrite);
         open.add(new WriteGroup.Member(delivery, observation, result, write != null), requestTypeOf(delivery));
-        if (deferredReplies != null && deferredReplies.takeHasReplied()) {
+        if ((deferredReplies != null && deferredReplies.takeHasReplied())
+                || (parked != null && parked.hasUnsentReplies())) {
             open.close(); // The value that it has given to other callers may be a part of a mutable state.
         }
         observation = ActiveObservation.NONE;
