@@ -144,7 +144,7 @@ public final class Persisted<S> {
      * on each matching day, even when daylight saving time changes the clocks.
      *
      * @param cron a five-field crontab(5) expression, such as {@code 0 6 * * MON-FRI}, or a nickname such as
-     *     {@code @daily}; {@code docs/guides/delivery.md} describes the syntax
+     *     {@code @daily}; {@code docs/reference/delivery.md} describes the syntax
      * @param zone the time zone in which the expression is evaluated
      * @return this write
      * @throws IllegalArgumentException if the expression is invalid or never matches
