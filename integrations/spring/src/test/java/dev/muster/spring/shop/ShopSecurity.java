@@ -12,7 +12,7 @@ import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** The security configuration from docs/guides/spring.md, plus two users. */
+/** The security configuration from docs/reference/spring.md, plus two users. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnProperty("shop.secured")
 class ShopSecurity {
