@@ -13,6 +13,7 @@
   <description>The Muster runtime with the PostgreSQL driver, for clusters that span machines.</description>
 
   <properties>
+    <flyway.version>11.7.2</flyway.version>
     <muster.module>dev.muster.artefacts.postgresql</muster.module>
   </properties>
 
@@ -41,6 +42,18 @@
     <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.flywaydb</groupId>
+      <artifactId>flyway-core</artifactId>
+      <version>${flyway.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.flywaydb</groupId>
+      <artifactId>flyway-database-postgresql</artifactId>
+      <version>${flyway.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
