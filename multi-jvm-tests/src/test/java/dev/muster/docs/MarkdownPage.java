@@ -25,7 +25,13 @@ record MarkdownPage(String text) {
     private static final Pattern LINK =
             Pattern.compile("(?m)(?:]\\(\\s*|^\\[[^]^\n]+]: +|<(?:a|img) [^>]*(?:href|src)=\")([^\\s)\"]+)");
 
-    record CodeBlock(String language, String code) {}
+    /**
+     * A fenced block.
+     *
+     * @param line the number of the first line of its code
+     * @param comment the text of the HTML comment directly above it, or an empty string
+     */
+    record CodeBlock(String language, String code, int line, String comment) {}
 
     record Table(List<String> header, List<List<String>> rows) {}
 
@@ -50,7 +56,11 @@ record MarkdownPage(String text) {
         return CODE_BLOCK
                 .matcher(text)
                 .results()
-                .map(block -> new CodeBlock(block.group(2), block.group(3)))
+                .map(block -> new CodeBlock(
+                        block.group(2),
+                        block.group(3),
+                        (int) text.substring(0, block.start(3)).lines().count() + 1,
+                        commentBefore(block.start())))
                 .toList();
     }
 
@@ -119,6 +129,14 @@ record MarkdownPage(String text) {
     /** Returns the text without code blocks, but with the same line numbers. */
     String prose() {
         return CODE_BLOCK.matcher(text).replaceAll(MarkdownPage::lineBreaksOf);
+    }
+
+    private String commentBefore(int index) {
+        String before = text.substring(0, index).stripTrailing();
+        return before.endsWith("-->")
+                ? before.substring(before.lastIndexOf("<!--") + 4, before.length() - 3)
+                        .strip()
+                : "";
     }
 
     private int indexOfHeading(String heading) {

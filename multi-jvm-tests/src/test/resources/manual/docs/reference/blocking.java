@@ -1,0 +1,4 @@
+class Context {
+    Node node;
+    List<EntityEvent<Counter.Added>> table;
+}
