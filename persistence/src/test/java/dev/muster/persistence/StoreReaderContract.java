@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -115,6 +116,25 @@ public abstract class StoreReaderContract {
             Optional<StoreReader.StoredState> state = read(reader -> reader.readState(id(name)));
             assertThat(state).as(name).isEmpty();
         }
+    }
+
+    @Test
+    void reads_the_revision_of_a_state_and_of_its_erasure() {
+        save(id("kept"), "state");
+        save(id("erased"), "state");
+        write(id("erased"), SerializedValue.ABSENT);
+        store.states().acquireFence(id("read")).join();
+
+        List<StoreReader.StateVersion> versions = read(reader -> Stream.of("kept", "erased", "read", "unknown")
+                .map(name -> reader.readStateVersion(id(name)))
+                .toList());
+
+        assertThat(versions)
+                .containsExactly(
+                        new StoreReader.StateVersion(1, "state"),
+                        new StoreReader.StateVersion(2, null),
+                        new StoreReader.StateVersion(0, null),
+                        new StoreReader.StateVersion(0, null));
     }
 
     @Test

@@ -1,7 +1,6 @@
 package dev.muster.persistence.cassandra;
 
 import dev.muster.membership.Witness;
-import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;
@@ -9,6 +8,7 @@ import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.ChangeLog;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -17,11 +17,16 @@ import org.apache.pekko.serialization.SerializationExtension;
 public final class CassandraKeyspaceStore extends DatabaseStore {
     private final ExtendedActorSystem system;
     private final CassandraEntityJournal.Services journalServices;
+    private final CassandraStates states;
+    private final ChangeLog changeLog;
 
     private CassandraKeyspaceStore(ExtendedActorSystem system) {
         super(system);
         this.system = system;
         this.journalServices = CassandraEntityJournal.Services.of(system);
+        StateIndex stateIndex = new StateIndex(journalServices.session(), journalServices.clock());
+        this.states = new CassandraStates(journalServices.session(), journalServices.metrics(), stateIndex);
+        this.changeLog = new CassandraChangeLog(system, stateIndex, states);
     }
 
     /** Returns the Cassandra store of an actor system, and opens it on first use. */
@@ -41,12 +46,17 @@ public final class CassandraKeyspaceStore extends DatabaseStore {
 
     @Override
     public States states() {
-        return new CassandraStates(CassandraSession.of(system), JournalMetrics.of(system));
+        return states;
     }
 
     @Override
     public Erasures erasures() {
         return new CassandraErasures(journalServices);
+    }
+
+    @Override
+    public ChangeLog changeLog() {
+        return changeLog;
     }
 
     @Override

@@ -25,8 +25,14 @@ import org.jspecify.annotations.Nullable;
  * epoch.
  */
 final class CassandraStates implements States {
-    private static final String READ = "SELECT owner_epoch, revision, serializer_id, serializer_manifest, payload"
-            + " FROM ${keyspace}.state WHERE persistence_id = ?";
+    /**
+     * Selects all columns, because a read repairs only those on a replica that is behind. That replica could otherwise
+     * return a new revision with an old payload.
+     */
+    private static final String READ =
+            "SELECT owner_epoch, revision, timestamp, serializer_id, serializer_manifest, payload"
+                    + " FROM ${keyspace}.state WHERE persistence_id = ?";
+
     private static final String IF_VERSION_MATCHES = " WHERE persistence_id = ? IF owner_epoch = ? AND revision = ?";
     private static final String ACQUIRE_FENCE =
             "UPDATE ${keyspace}.state SET owner_epoch = ?, revision = ?" + IF_VERSION_MATCHES;
@@ -38,11 +44,15 @@ final class CassandraStates implements States {
 
     private final CassandraSession session;
     private final JournalMetrics metrics;
+    private final StateIndex index;
 
-    CassandraStates(CassandraSession session, JournalMetrics metrics) {
+    CassandraStates(CassandraSession session, JournalMetrics metrics, StateIndex index) {
+        this.index = index;
         this.session = session;
         this.metrics = metrics;
     }
+
+    record StateRow(Version version, long storedMillis, SerializedValue state) {}
 
     /** The fence epoch and revision that a conditional write compares. */
     record Version(long epoch, long revision) {
@@ -60,38 +70,65 @@ final class CassandraStates implements States {
      */
     @Override
     public CompletableFuture<FencedState> acquireFence(String persistenceId) {
+        return read(persistenceId)
+                .thenCompose(row -> revokeFence(persistenceId, row.version()).thenCompose(isAcquired -> {
+                    if (!isAcquired) {
+                        return acquireFence(persistenceId);
+                    }
+                    Version before = row.version();
+                    StateFence fence = new StateFence(before.epoch() + 1, 0, before.revision());
+                    // The last write has no entry if an earlier release made it, or if its type was not followed yet.
+                    return index.addIfFollowed(persistenceId, before.revision())
+                            .thenApply(isAdded -> new FencedState(fence, row.state()));
+                }));
+    }
+
+    /** Raises the epoch, unless the row has changed since it was observed. Returns whether that was applied. */
+    CompletableFuture<Boolean> revokeFence(String persistenceId, Version observed) {
+        Version raised = new Version(observed.epoch() + 1, observed.revision());
+        return compareAndSet(ACQUIRE_FENCE, persistenceId, observed, raised.toBindValues())
+                .thenApply(AsyncResultSet::wasApplied);
+    }
+
+    CompletableFuture<StateRow> read(String persistenceId) {
+        return read(session, persistenceId);
+    }
+
+    /** Reads a state without its fence. A replica shows a conditional write only once that can no longer be lost. */
+    static CompletableFuture<StateRow> read(CassandraSession session, String persistenceId) {
         return session.bind(READ, persistenceId)
                 .thenCompose(session::executeLargeRead)
-                .thenCompose(rows -> {
-                    Row row = rows.one();
-                    Version before = row == null ? Version.NONE : parseVersion(row);
-                    Version acquired = new Version(before.epoch() + 1, before.revision());
-                    return compareAndSet(ACQUIRE_FENCE, persistenceId, before, acquired.toBindValues())
-                            .thenCompose(result -> {
-                                if (!result.wasApplied()) {
-                                    return acquireFence(persistenceId);
-                                }
-                                SerializedValue state = row == null
-                                        ? SerializedValue.ABSENT
-                                        : SerializedColumns.read(row, "serializer_id");
-                                return completedFuture(new FencedState(
-                                        new StateFence(acquired.epoch(), 0, acquired.revision()), state));
-                            });
-                });
+                .thenApply(CassandraStates::parseRow);
+    }
+
+    /** Like {@link #read}, after completing any interrupted write. */
+    CompletableFuture<StateRow> readSerially(String persistenceId) {
+        return session.bind(READ, persistenceId)
+                .thenCompose(session::executeSerialRead)
+                .thenApply(CassandraStates::parseRow);
+    }
+
+    private static StateRow parseRow(AsyncResultSet rows) {
+        Row row = rows.one();
+        return row == null
+                ? new StateRow(Version.NONE, 0, SerializedValue.ABSENT)
+                : new StateRow(
+                        parseVersion(row), row.getLong("timestamp"), SerializedColumns.read(row, "serializer_id"));
     }
 
     @Override
     public CompletableFuture<Long> readRevision(String persistenceId) {
-        return session.execute(READ, persistenceId).thenApply(rows -> {
-            Row row = rows.one();
-            return row == null ? 0 : parseVersion(row).revision();
-        });
+        return read(persistenceId).thenApply(row -> row.version().revision());
     }
 
     @Override
     public CompletableFuture<?> write(String persistenceId, StateFence held, long revision, SerializedValue state) {
-        return writeWithRetriesOrFail(
-                persistenceId, new Version(held.epoch(), revision), held.revision(), state, MAX_RETRIES);
+        Version after = new Version(held.epoch(), revision);
+        return index.announceAndWrite(
+                persistenceId,
+                held.epoch(),
+                revision,
+                () -> writeWithRetriesOrFail(persistenceId, after, held.revision(), state, MAX_RETRIES));
     }
 
     /**

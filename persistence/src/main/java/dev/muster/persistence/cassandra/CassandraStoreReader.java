@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -28,9 +29,6 @@ import org.apache.pekko.serialization.SerializationExtension;
  * {@link IndexFollower}, like any other reader of the event log.
  */
 public final class CassandraStoreReader extends StoreReader {
-    private static final String SELECT_STATE = "SELECT revision, timestamp, serializer_id, serializer_manifest, payload"
-            + " FROM ${keyspace}.state WHERE persistence_id = ?";
-
     private static final String EVENT_LOG_KEY = "muster.persistence.cassandra.journal.event-log";
 
     /**
@@ -54,15 +52,10 @@ public final class CassandraStoreReader extends StoreReader {
     }
 
     @Override
-    public Optional<StoredState> readState(String persistenceId) {
-        Row row = await(session.bind(SELECT_STATE, persistenceId).thenCompose(session::executeLargeRead))
-                .one();
-        if (row == null) {
-            return Optional.empty();
-        }
-        return Optional.ofNullable(SerializedColumns.read(row, "serializer_id").deserialize(serialization))
-                .map(value -> new StoredState(
-                        row.getLong("revision"), Instant.ofEpochMilli(row.getLong("timestamp")), value));
+    protected StateRecord readStateRecord(String persistenceId) {
+        CassandraStates.StateRow row = await(CassandraStates.read(session, persistenceId));
+        return new StateRecord(
+                row.version().revision(), row.storedMillis(), row.state().deserialize(serialization));
     }
 
     @Override
@@ -93,22 +86,46 @@ public final class CassandraStoreReader extends StoreReader {
      */
     @Override
     public long readHighestSequenceNr(String persistenceId) {
-        Tail last = await(openLog(persistenceId).findLastPartition(1));
+        return readHighestSequenceNr(persistenceId, await(openLog(persistenceId).findLastPartition(1)));
+    }
+
+    private long readHighestSequenceNr(String persistenceId, Tail last) {
         return Math.max(
                 last.highestSequenceNr(),
                 await(partitions.readHighestSequenceNr(
                         new PartitionStore.PartitionKey(persistenceId, last.partitionNr()))));
     }
 
+    /**
+     * Replays no further than the highest sequence number, which is the end of an atomic write. While a commit has
+     * reached only one replica, one query may see it and the next may not, so missing events are read again after a
+     * serial read has completed the commit. That read is not made every time, because it would contend with the owner.
+     */
     @Override
     public void replay(
             String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
         FencedLog log = openLog(persistenceId);
         Tail last = await(log.findLastPartition(fromSequenceNr));
-        long from = Math.max(fromSequenceNr, last.head().deletedTo() + 1);
-        CassandraReplay replay =
-                new CassandraReplay(session, serialization, persistenceId, Long.MAX_VALUE, withDeadline(consumer));
-        await(replay.replayUpToTailOrFail(log, last, from, toSequenceNr));
+        long to = toSequenceNr <= last.highestSequenceNr()
+                ? toSequenceNr
+                : Math.min(toSequenceNr, readHighestSequenceNr(persistenceId, last));
+        AtomicLong next = new AtomicLong(Math.max(fromSequenceNr, last.head().deletedTo() + 1));
+        replayUndeleted(log, last, next.get(), to, event -> {
+            if (next.compareAndSet(event.sequenceNr(), event.sequenceNr() + 1)) {
+                consumer.accept(event);
+            }
+        });
+        if (next.get() <= to) {
+            await(partitions.readHeadSerially(
+                    new PartitionStore.PartitionKey(persistenceId, await(log.findPartitionNumber(next.get())))));
+            replayUndeleted(log, await(log.findLastPartition(next.get())), next.get(), to, consumer);
+        }
+    }
+
+    private void replayUndeleted(FencedLog log, Tail last, long from, long to, Consumer<PersistentRepr> consumer) {
+        CassandraReplay replay = new CassandraReplay(
+                session, serialization, log.persistenceId(), Long.MAX_VALUE, withDeadline(consumer));
+        await(replay.replayUpToTailOrFail(log, last, Math.max(from, last.head().deletedTo() + 1), to));
     }
 
     private FencedLog openLog(String persistenceId) {

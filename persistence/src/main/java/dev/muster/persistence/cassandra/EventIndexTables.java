@@ -7,13 +7,17 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexEntry;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link EventIndex} on three tables: {@code news} holds the entries, {@code news_second} the seconds that
@@ -75,15 +79,30 @@ final class EventIndexTables implements EventIndex {
      */
     private final Map<String, Long> addedSeconds = new ConcurrentHashMap<>();
 
+    /** Returns the time to live of the rows of a second. It is null if they never expire. */
+    private final @Nullable LongFunction<Duration> timeToLive;
+
     EventIndexTables(CassandraSession session) {
+        this(session, null);
+    }
+
+    private EventIndexTables(CassandraSession session, @Nullable LongFunction<Duration> timeToLive) {
         this.session = session;
+        this.timeToLive = timeToLive;
+    }
+
+    /** Returns an index whose entries expire after a time that depends on their second. */
+    static EventIndexTables expiring(CassandraSession session, LongFunction<Duration> timeToLive) {
+        return new EventIndexTables(session, timeToLive);
     }
 
     @Override
     public CompletableFuture<Boolean> addOrFail(IndexEntry entry) {
         String id = entry.persistenceId();
-        return session.execute(
+        return insert(
                         ADD_ENTRY,
+                        " AND TTL ?",
+                        entry.second(),
                         entry.entityType(),
                         entry.second(),
                         entry.isErasure() ? ERASURE_GROUP : sliceGroupOf(id),
@@ -96,11 +115,20 @@ final class EventIndexTables implements EventIndex {
                         (entryAdded, secondAdded) -> true);
     }
 
+    private CompletableFuture<AsyncResultSet> insert(String cql, String ttlClause, long second, Object... values) {
+        if (timeToLive == null) {
+            return session.execute(cql, values);
+        }
+        Object[] withTtl = Arrays.copyOf(values, values.length + 1);
+        withTtl[values.length] = Math.toIntExact(timeToLive.apply(second).toSeconds());
+        return session.execute(cql + ttlClause, withTtl);
+    }
+
     private CompletableFuture<Boolean> markSecondNonEmptyOrFail(String type, long second) {
         if (addedSeconds.getOrDefault(type, 0L) == second) {
             return completedFuture(true);
         }
-        return session.execute(ADD_SECOND, type, second / SECONDS_PER_DAY, second)
+        return insert(ADD_SECOND, " USING TTL ?", second, type, second / SECONDS_PER_DAY, second)
                 .thenApply(added -> {
                     addedSeconds.put(type, second);
                     return true;

@@ -1,16 +1,19 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.persistence.postgresql.connection.Database;
+import dev.muster.persistence.store.ClosePolling;
 import dev.muster.persistence.store.CommitNotices;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +36,21 @@ final class LogMaintainer {
 
     private static final int ENTRIES_PER_SWEEP = 2000;
 
+    /** Turns an entity type into the key of its states. No type contains it. */
+    private static final String STATES_SUFFIX = "|";
+
+    /** {@link PostgresqlWitness} recognizes earlier releases by their {@code SELECT *}. */
+    private static final String ADVANCE = "SELECT has_backlog, last_positions FROM muster.advance_log(?, ?, ?)";
+
+    /** A second statement sees the rows that the first one has numbered. The position of an unlogged type is 0. */
+    private static final String READ_STATE_POSITIONS = """
+            ; /* Muster store muster */ SELECT false, ARRAY(
+                SELECT coalesce((
+                    SELECT (SELECT l.position FROM muster.state_log l WHERE l.type >= t.type AND l.type <= t.type
+                            ORDER BY l.type DESC, l.position DESC LIMIT 1)
+                    FROM muster.logged_state_type t WHERE t.type = muster.type_of(u.key)), 0)
+                FROM unnest(?::bytea[]) WITH ORDINALITY u(key, item) ORDER BY u.item)""";
+
     private record Waiter(String entityType, long position, long sinceNanos, CompletableFuture<Long> wakeup) {}
 
     /** The result of a poll, with the last position of each type that was asked for. */
@@ -41,6 +59,7 @@ final class LogMaintainer {
     private final Database database;
     private final CommitNotices notices;
     private final LogStallDetector stalls;
+    private final ClosePolling closePolling = new ClosePolling(System::nanoTime);
     private final List<Waiter> waiters = new ArrayList<>();
     private final AtomicLong sweepCredit = new AtomicLong();
     private final AtomicBoolean isSweeping = new AtomicBoolean();
@@ -82,6 +101,17 @@ final class LogMaintainer {
         return waiter.wakeup();
     }
 
+    /** Like {@link #whenBeyond}, for the changes of a type's states. */
+    CompletableFuture<Long> whenStatesBeyond(String entityType, long position) {
+        return whenBeyond(entityType + STATES_SUFFIX, position);
+    }
+
+    /** Polls more often for a while, because a reader that needs low latency has found changes. */
+    void pollClosely() {
+        closePolling.extend();
+        schedulePoll();
+    }
+
     void onEventsCommitted() {
         notices.onCommitted();
         if (!isPollUrgent) {
@@ -97,28 +127,37 @@ final class LogMaintainer {
         sweepIfDue();
     }
 
-    /** Numbers the committed events now. */
-    CompletableFuture<Progress> advance(List<String> entityTypes) {
-        byte[][] types = entityTypes.stream().map(RowFormat::encodeId).toArray(byte[][]::new);
-        return database.control()
-                .run(session -> session.list(
-                                // PostgresqlWitness recognizes earlier releases by their "SELECT *".
-                                "SELECT has_backlog, last_positions FROM muster.advance_log(?, ?, ?)",
-                                session.withAcknowledgedWrites((Object) types),
-                                row -> {
-                                    Long[] positions = (Long[])
-                                            row.getArray("last_positions").getArray();
-                                    Map<String, Long> byType = new HashMap<>();
-                                    for (int i = 0; i < positions.length; i++) {
-                                        byType.put(entityTypes.get(i), positions[i]);
-                                    }
-                                    return new Progress(row.getBoolean("has_backlog"), byType);
-                                })
-                        .get(0));
+    /** Numbers the committed events and state changes now. Takes entity types, and the keys of their states. */
+    CompletableFuture<Progress> advance(List<String> logs) {
+        List<String> eventLogs =
+                logs.stream().filter(log -> !log.endsWith(STATES_SUFFIX)).toList();
+        List<String> stateLogs =
+                logs.stream().filter(log -> log.endsWith(STATES_SUFFIX)).toList();
+        return database.control().run(session -> {
+            List<Object> arguments = session.withAcknowledgedWrites((Object) encode(eventLogs));
+            if (!stateLogs.isEmpty()) {
+                arguments.add(encode(stateLogs));
+            }
+            Map<String, Long> positions = new HashMap<>();
+            Iterator<String> keys =
+                    Stream.concat(eventLogs.stream(), stateLogs.stream()).iterator();
+            List<Boolean> backlogs =
+                    session.list(stateLogs.isEmpty() ? ADVANCE : ADVANCE + READ_STATE_POSITIONS, arguments, row -> {
+                        for (Long position : (Long[]) row.getArray(2).getArray()) {
+                            positions.put(keys.next(), position);
+                        }
+                        return row.getBoolean(1);
+                    });
+            return new Progress(backlogs.get(0), positions);
+        });
+    }
+
+    private static byte[][] encode(List<String> logs) {
+        return logs.stream().map(RowFormat::encodeId).toArray(byte[][]::new);
     }
 
     private synchronized void schedulePoll() {
-        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : notices.pollInterval();
+        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : closePolling.shorten(notices.pollInterval());
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 

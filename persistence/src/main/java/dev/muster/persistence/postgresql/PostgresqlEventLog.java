@@ -61,15 +61,28 @@ public final class PostgresqlEventLog implements ConsumerLog {
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after) {
-        return Source.<Cursor, List<EntityEvent<Object>>>unfoldAsync(
-                        new Cursor(after, 0, null),
-                        cursor -> readPage(selection, cursor)
-                                .thenApplyAsync(
-                                        result -> Optional.of(Pair.create(
-                                                cursor.after(result),
-                                                result.page().decode(selection, context.serialization()))),
-                                        context.executor()))
-                .mapConcat(items -> items);
+        return readPages(selection, after).mapConcat(items -> items);
+    }
+
+    @Override
+    public Source<List<EntityEvent<Object>>, NotUsed> followClosely(Selection selection, EventOffset after) {
+        return readPages(selection, after).map(items -> {
+            if (!items.isEmpty()) {
+                context.log().pollClosely();
+            }
+            return items;
+        });
+    }
+
+    private Source<List<EntityEvent<Object>>, NotUsed> readPages(Selection selection, EventOffset after) {
+        return Source.unfoldAsync(
+                new Cursor(after, 0, null),
+                cursor -> readPage(selection, cursor)
+                        .thenApplyAsync(
+                                result -> Optional.of(Pair.create(
+                                        cursor.after(result),
+                                        result.page().decode(selection, context.serialization()))),
+                                context.executor()));
     }
 
     @Override

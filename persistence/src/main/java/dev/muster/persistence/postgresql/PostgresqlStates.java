@@ -8,6 +8,7 @@ import dev.muster.persistence.postgresql.connection.Request;
 import dev.muster.persistence.postgresql.connection.Session;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.FollowedStateTypes;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -72,9 +73,11 @@ final class PostgresqlStates implements States {
                     .succeed(new Row(row.getLong("revision"), row.getLong("stored_millis"), row.getBytes("body"))));
 
     private final Database database;
+    private final FollowedStateTypes followedTypes;
 
-    PostgresqlStates(Database database) {
+    PostgresqlStates(Database database, FollowedStateTypes followedTypes) {
         this.database = database;
+        this.followedTypes = followedTypes;
     }
 
     /** If another node writes between the two steps, this returns its newer state, and the fence is already lost. */
@@ -85,7 +88,7 @@ final class PostgresqlStates implements States {
                 .thenCompose(acquired -> {
                     byte[] body = acquired.body();
                     return body == null && acquired.hasBody()
-                            ? load(persistenceId)
+                            ? load(database, persistenceId)
                                     .thenApply(row -> new FencedState(
                                             acquired.fence().withConfirmedRevision(row.revision()), row.state()))
                             : CompletableFuture.completedFuture(new FencedState(acquired.fence(), decode(body)));
@@ -95,24 +98,25 @@ final class PostgresqlStates implements States {
     @Override
     public CompletableFuture<?> write(String persistenceId, StateFence held, long revision, SerializedValue state) {
         return StoreContext.failIfInvalid(() -> database.writes()
-                .submit(
-                        WriteStates.INSTANCE,
-                        new WriteStates.Write(
-                                persistenceId,
-                                RowFormat.encodeId(persistenceId),
-                                held,
-                                revision,
-                                RandomIds.next(),
-                                state.bytes() == null ? RowFormat.EMPTY : RowFormat.encodeValues(state))));
+                        .submit(
+                                WriteStates.INSTANCE,
+                                new WriteStates.Write(
+                                        persistenceId,
+                                        RowFormat.encodeId(persistenceId),
+                                        held,
+                                        revision,
+                                        RandomIds.next(),
+                                        state.bytes() == null ? RowFormat.EMPTY : RowFormat.encodeValues(state))))
+                .thenRun(() -> followedTypes.onStateCommitted(persistenceId));
     }
 
     @Override
     public CompletableFuture<Long> readRevision(String persistenceId) {
-        return load(persistenceId).thenApply(Row::revision);
+        return load(database, persistenceId).thenApply(Row::revision);
     }
 
     /** Reads a state without acquiring its fence. */
-    CompletableFuture<Row> load(String persistenceId) {
+    static CompletableFuture<Row> load(Database database, String persistenceId) {
         return StoreContext.failIfInvalid(() -> database.reads().submit(LOAD, RowFormat.encodeId(persistenceId)));
     }
 

@@ -14,6 +14,7 @@ import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.ChangeLog;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -25,6 +26,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 public final class PostgresqlStore extends DatabaseStore {
 
     private final StoreContext context;
+    private final PostgresqlChangeLog changeLog;
 
     private PostgresqlStore(ExtendedActorSystem system) {
         super(system);
@@ -37,6 +39,7 @@ public final class PostgresqlStore extends DatabaseStore {
                 new LogMaintainer(database, CommitNotices.of(system)),
                 SerializationExtension.get(system),
                 system.dispatcher());
+        this.changeLog = new PostgresqlChangeLog(system, context);
         context.log().start();
         StoreHealth.of(system).watch(database::fault);
         StoreHealth.of(system).watch(context.log().stalls()::fault);
@@ -63,7 +66,7 @@ public final class PostgresqlStore extends DatabaseStore {
 
     @Override
     public States states() {
-        return new PostgresqlStates(context.database());
+        return new PostgresqlStates(context.database(), changeLog.followedStates());
     }
 
     @Override
@@ -75,6 +78,11 @@ public final class PostgresqlStore extends DatabaseStore {
     @Override
     public boolean erasesSnapshots() {
         return context.database().isSchemaUpgraded();
+    }
+
+    @Override
+    public ChangeLog changeLog() {
+        return changeLog;
     }
 
     @Override

@@ -39,10 +39,9 @@ final class PostgresqlStoreReader extends StoreReader {
     }
 
     @Override
-    public Optional<StoredState> readState(String persistenceId) {
-        PostgresqlStates.Row row = await(new PostgresqlStates(context.database()).load(persistenceId));
-        return Optional.ofNullable(row.state().deserialize(context.serialization()))
-                .map(value -> new StoredState(row.revision(), Instant.ofEpochMilli(row.storedMillis()), value));
+    protected StateRecord readStateRecord(String persistenceId) {
+        PostgresqlStates.Row row = await(PostgresqlStates.load(context.database(), persistenceId));
+        return new StateRecord(row.revision(), row.storedMillis(), row.state().deserialize(context.serialization()));
     }
 
     @Override

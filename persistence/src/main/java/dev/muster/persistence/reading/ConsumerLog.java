@@ -6,6 +6,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.plugin.SliceStripe;
 import java.time.Duration;
+import java.util.List;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -48,6 +49,14 @@ public interface ConsumerLog extends EventLog {
      * if erasures are selected and the store cannot record them.
      */
     Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after);
+
+    /**
+     * Like {@link #follow}, for a reader that needs low latency. Items that are read together come in one list, and the
+     * store may be polled more often while items keep arriving.
+     */
+    default Source<List<EntityEvent<Object>>, NotUsed> followClosely(Selection selection, EventOffset after) {
+        return follow(selection, after).map(List::of);
+    }
 
     /**
      * Returns for how long stored events have been kept from reaching any stream, or zero if the log is not stalled.

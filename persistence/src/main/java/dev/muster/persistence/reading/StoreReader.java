@@ -42,6 +42,18 @@ public abstract class StoreReader implements AutoCloseable {
     public record StoredState(long revision, Instant storedAt, Object value) {}
 
     /**
+     * A durable state or its absence.
+     *
+     * @param revision 0 if the state was never written
+     * @param value null if the state was never written or has been erased
+     */
+    public record StateVersion(long revision, @Nullable Object value) {}
+
+    /** A {@link StateVersion} with the time at which it was stored. */
+    public record StateRecord(
+            long revision, long storedMillis, @Nullable Object value) {}
+
+    /**
      * One page of the events of an entity type, in event log order.
      *
      * @param next the offset from which to read the next page
@@ -82,7 +94,20 @@ public abstract class StoreReader implements AutoCloseable {
     protected StoreReader() {}
 
     /** Returns the current durable state, or empty if there is none or it was erased. */
-    public abstract Optional<StoredState> readState(String persistenceId);
+    public final Optional<StoredState> readState(String persistenceId) {
+        StateRecord stored = readStateRecord(persistenceId);
+        return Optional.ofNullable(stored.value())
+                .map(value -> new StoredState(stored.revision(), Instant.ofEpochMilli(stored.storedMillis()), value));
+    }
+
+    /** Returns the current durable state or its absence, with the revision that has stored or erased it. */
+    public final StateVersion readStateVersion(String persistenceId) {
+        StateRecord stored = readStateRecord(persistenceId);
+        return new StateVersion(stored.revision(), stored.value());
+    }
+
+    /** Reads the row of a durable state atomically. */
+    protected abstract StateRecord readStateRecord(String persistenceId);
 
     /**
      * Lists the entities of a type that have stored anything since they were last erased. The ids come without the type

@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.persistence.store.ClosePolling;
 import dev.muster.persistence.store.CommitNotices;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class LogEndPoller {
 
     private final Supplier<CompletableFuture<Long>> readHighestOrdinal;
     private final CommitNotices notices;
+    private final ClosePolling closePolling;
     private final LongSupplier nanoClock;
     private final BiConsumer<Duration, Runnable> timer;
     private final List<Waiter> waiters = new ArrayList<>();
@@ -38,6 +40,7 @@ final class LogEndPoller {
             BiConsumer<Duration, Runnable> timer) {
         this.readHighestOrdinal = readHighestOrdinal;
         this.notices = notices;
+        this.closePolling = new ClosePolling(nanoClock);
         this.nanoClock = nanoClock;
         this.timer = timer;
         this.lastPollNanos = nanoClock.getAsLong();
@@ -67,11 +70,18 @@ final class LogEndPoller {
         return waiter.shouldRead();
     }
 
+    /** Polls more often for a while, because a reader that needs low latency has found changes. */
+    void pollClosely() {
+        closePolling.extend();
+        schedulePoll();
+    }
+
     private synchronized void schedulePoll() {
         if (isPolling || waiters.isEmpty()) {
             return;
         }
-        long dueNanos = lastPollNanos + notices.pollInterval().toNanos();
+        long dueNanos =
+                lastPollNanos + closePolling.shorten(notices.pollInterval()).toNanos();
         if (nextPollNanos == null || dueNanos - nextPollNanos < 0) {
             nextPollNanos = dueNanos;
             timer.accept(Duration.ofNanos(Math.max(0, dueNanos - nanoClock.getAsLong())), () -> poll(dueNanos));

@@ -9,6 +9,7 @@ import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.ChangeLog;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -20,6 +21,7 @@ public final class SqliteStore extends DatabaseStore {
     private final Serialization serialization;
     private final CommitNotices notices;
     private final OpenJournalFile file;
+    private final SqliteChangeLog changeLog;
 
     private SqliteStore(ExtendedActorSystem system) {
         super(system);
@@ -27,6 +29,7 @@ public final class SqliteStore extends DatabaseStore {
         this.serialization = SerializationExtension.get(system);
         this.notices = CommitNotices.of(system);
         this.file = OpenJournalFile.open(system);
+        this.changeLog = new SqliteChangeLog(system, file);
     }
 
     /** Returns the SQLite store of an actor system, and opens it on first use. */
@@ -46,12 +49,17 @@ public final class SqliteStore extends DatabaseStore {
 
     @Override
     public States states() {
-        return new SqliteStates(file);
+        return new SqliteStates(file, changeLog.followedStates());
     }
 
     @Override
     public Erasures erasures() {
         return new SqliteErasures(file);
+    }
+
+    @Override
+    public ChangeLog changeLog() {
+        return changeLog;
     }
 
     @Override

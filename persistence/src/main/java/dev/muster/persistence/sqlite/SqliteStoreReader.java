@@ -44,17 +44,17 @@ public final class SqliteStoreReader extends StoreReader {
     }
 
     @Override
-    public Optional<StoredState> readState(String persistenceId) {
-        return await(store.read(db -> queryState(db, persistenceId)));
-    }
-
-    private Optional<StoredState> queryState(JournalConnection db, String persistenceId) throws SQLException {
-        try (ResultSet row = db.query(SELECT_STATE, persistenceId)) {
-            Object value = row.next() ? SerializedValue.readAndDeserialize(serialization, row, 3) : null;
-            return value == null
-                    ? Optional.empty()
-                    : Optional.of(new StoredState(row.getLong(1), Instant.ofEpochMilli(row.getLong(2)), value));
-        }
+    protected StateRecord readStateRecord(String persistenceId) {
+        return await(store.read(db -> {
+            try (ResultSet row = db.query(SELECT_STATE, persistenceId)) {
+                return row.next()
+                        ? new StateRecord(
+                                row.getLong(1),
+                                row.getLong(2),
+                                SerializedValue.readAndDeserialize(serialization, row, 3))
+                        : new StateRecord(0, 0, null);
+            }
+        }));
     }
 
     @Override

@@ -59,19 +59,23 @@ final class WalSync {
 
     /** Completes with the page once its events are durable. */
     CompletionStage<EventLogQueries.LogPage> whenSynced(EventLogQueries.LogPage page) {
-        if (page.events().isEmpty() || page.readTo() <= syncedOrdinal) {
-            return CompletableFuture.completedFuture(page);
-        }
-        highestReadOrdinal.accumulateAndGet(page.readTo(), Math::max);
-        return CompletableFuture.supplyAsync(() -> syncIfNeeded(page), executor);
+        return page.events().isEmpty() ? CompletableFuture.completedFuture(page) : whenSynced(page.readTo(), page);
     }
 
-    private synchronized EventLogQueries.LogPage syncIfNeeded(EventLogQueries.LogPage page) {
-        if (page.readTo() > syncedOrdinal) {
+    /** Completes with a result once the writes up to an ordinal, which the caller has read, are durable. */
+    <T> CompletableFuture<T> whenSynced(long ordinal, T result) {
+        if (ordinal <= syncedOrdinal) {
+            return CompletableFuture.completedFuture(result);
+        }
+        highestReadOrdinal.accumulateAndGet(ordinal, Math::max);
+        return CompletableFuture.runAsync(() -> syncIfNeeded(ordinal), executor).thenApply(synced -> result);
+    }
+
+    private synchronized void syncIfNeeded(long ordinal) {
+        if (ordinal > syncedOrdinal) {
             long covered = highestReadOrdinal.get();
             fsync.run();
             syncedOrdinal = covered;
         }
-        return page;
     }
 }

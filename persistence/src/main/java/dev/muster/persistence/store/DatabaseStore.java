@@ -15,6 +15,7 @@ import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.PekkoValues;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.view.ChangeLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -60,6 +61,9 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
     public boolean erasesSnapshots() {
         return true;
     }
+
+    /** Returns the log of changes that views follow. */
+    public abstract ChangeLog changeLog();
 
     /** Opens a reader for one task; the caller closes it. */
     public abstract StoreReader openReader();

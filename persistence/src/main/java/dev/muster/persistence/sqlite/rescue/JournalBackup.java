@@ -1,5 +1,7 @@
 package dev.muster.persistence.sqlite.rescue;
 
+import dev.muster.persistence.sqlite.ChangeTable;
+import dev.muster.persistence.sqlite.SqliteConnections;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -7,6 +9,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.function.Function;
+import org.sqlite.SQLiteConfig;
 
 /** Creates a verified, consistent backup of a journal that may be in use. */
 public final class JournalBackup {
@@ -56,6 +59,7 @@ public final class JournalBackup {
                 throw new IllegalArgumentException(
                         "[" + journal + "] has no events, snapshots or states yet, so there is nothing to back up");
             }
+            dropChanges(file.tempPath());
             file.commit();
             return inspection;
         } catch (SQLException failed) {
@@ -77,6 +81,14 @@ public final class JournalBackup {
                 vacuum.setString(1, copy.toString());
                 vacuum.execute();
             }
+        }
+    }
+
+    /** Makes views rebuild after a restore, even if new writes overtake their offsets first. */
+    private static void dropChanges(Path copy) throws SQLException {
+        try (Connection connection = SqliteConnections.open(copy, new SQLiteConfig());
+                Statement statement = connection.createStatement()) {
+            ChangeTable.drop(statement);
         }
     }
 }

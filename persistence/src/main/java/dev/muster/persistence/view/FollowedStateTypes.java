@@ -1,0 +1,35 @@
+package dev.muster.persistence.view;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Speeds up the polls of a log after this node has stored a state of a followed type. The types are cached, because an
+ * outdated list only delays a change until the next regular poll. Thread safe.
+ */
+public final class FollowedStateTypes {
+    private static final Duration MAX_AGE = Duration.ofSeconds(10);
+
+    private final ExpiringValue<Set<String>> types;
+    private final Runnable onLogged;
+
+    public FollowedStateTypes(Supplier<CompletableFuture<Set<String>>> readTypes, Runnable onLogged) {
+        this.types = new ExpiringValue<>(MAX_AGE, System::nanoTime, readTypes);
+        this.onLogged = onLogged;
+    }
+
+    public void onStateCommitted(String persistenceId) {
+        CompletableFuture<?> unused = types.get().thenAccept(followed -> {
+            if (!followed.isEmpty()
+                    && followed.contains(persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|'))))) {
+                onLogged.run();
+            }
+        });
+    }
+
+    public void onTypesChanged() {
+        types.invalidate();
+    }
+}
