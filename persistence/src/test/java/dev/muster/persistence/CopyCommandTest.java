@@ -23,6 +23,7 @@ import dev.muster.persistence.sqlite.rescue.JournalCommand;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.ViewRows;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -159,6 +160,31 @@ class CopyCommandTest {
             }
         } finally {
             PluginFixture.stop(sqlite);
+            PluginFixture.stop(postgresql);
+        }
+    }
+
+    @Test
+    void views_are_left_to_be_rebuilt() throws SQLException {
+        ActorSystem sqlite = PluginFixture.start(SqliteConfig.on(file));
+        try {
+            ViewRows.tableWith(SqliteStore.of(sqlite).viewStore().orElseThrow(), ViewRows.row("a", 1, "A"));
+        } finally {
+            PluginFixture.stop(sqlite);
+        }
+
+        copy();
+
+        ActorSystem postgresql = PluginFixture.start(TestPostgresql.on(url)
+                .withValue(PostgresqlSettings.ROOT + ".schema", ConfigValueFactory.fromAnyRef(schema)));
+        try {
+            assertThat(PostgresqlStore.of(postgresql)
+                            .viewStore()
+                            .orElseThrow()
+                            .listTables()
+                            .join())
+                    .isEmpty();
+        } finally {
             PluginFixture.stop(postgresql);
         }
     }

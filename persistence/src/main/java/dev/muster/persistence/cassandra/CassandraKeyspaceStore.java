@@ -9,6 +9,8 @@ import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ViewStore;
+import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -57,6 +59,11 @@ public final class CassandraKeyspaceStore extends DatabaseStore {
     @Override
     public ChangeLog changeLog() {
         return changeLog;
+    }
+
+    @Override
+    public Optional<ViewStore> viewStore() {
+        return Optional.empty();
     }
 
     @Override

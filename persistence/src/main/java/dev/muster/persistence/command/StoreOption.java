@@ -16,7 +16,7 @@ public final class StoreOption {
     public enum Kind {
         SQLITE("org.sqlite.JDBC", "--data"),
         CASSANDRA("com.datastax.oss.driver.api.core.CqlSession", "--servers", "--datacenter", "--keyspace", "--copies"),
-        POSTGRESQL("org.postgresql.Driver", "--database", "--schema", "--grant", "--no-transaction");
+        POSTGRESQL("org.postgresql.Driver", "--database", "--schema", "--grant", "--no-transaction", "--views");
 
         private final String driverClass;
 

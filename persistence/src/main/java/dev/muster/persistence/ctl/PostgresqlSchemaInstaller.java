@@ -5,6 +5,7 @@ import dev.muster.persistence.postgresql.connection.Connector;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.SqlErrors;
+import dev.muster.persistence.postgresql.connection.ViewSchema;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -76,7 +77,7 @@ final class PostgresqlSchemaInstaller {
             connection.setAutoCommit(false);
             statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             if (role != null) {
-                grant(statement, role);
+                grant(statement, grants(role));
                 report.add("The role " + role + " has the privileges that nodes need.");
             }
             for (MatchResult column :
@@ -89,6 +90,32 @@ final class PostgresqlSchemaInstaller {
                         "Warning: a copy from SQLite is incomplete. Nodes start only after muster ctl journal copy has finished.");
             }
             return String.join("\n", report);
+        } catch (SQLException failed) {
+            throw new IllegalStateException(SqlErrors.describe(settings, failed), failed);
+        }
+    }
+
+    /** Returns the statements that create the schema of the views. */
+    String viewScript() {
+        ViewSchema views = new ViewSchema(schema);
+        return views.script().strip() + (role == null ? "" : "\n\n" + views.grants(role));
+    }
+
+    /** Like {@link #apply}, for the schema of the views. The database need not hold a store. */
+    String applyViews(PostgresqlSettings settings) {
+        ViewSchema views = new ViewSchema(schema);
+        try (Connection connection = Connector.open(settings);
+                Statement statement = connection.createStatement()) {
+            connection.setAutoCommit(false);
+            statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            statement.execute(views.script());
+            String report = "The schema " + views.name() + " of " + settings.describe() + " has the tables for views.";
+            if (role != null) {
+                grant(statement, views.grants(role));
+                report += "\nThe role " + role + " has the privileges that nodes need.";
+            }
+            connection.commit();
+            return report;
         } catch (SQLException failed) {
             throw new IllegalStateException(SqlErrors.describe(settings, failed), failed);
         }
@@ -132,8 +159,8 @@ final class PostgresqlSchemaInstaller {
                 .toList();
     }
 
-    private void grant(Statement statement, String grantee) throws SQLException {
-        statement.execute(grants(grantee));
+    private void grant(Statement statement, String grants) throws SQLException {
+        statement.execute(grants);
         // PostgreSQL only warns if the user has a privilege but may not pass it on.
         for (SQLWarning warning = statement.getWarnings(); warning != null; warning = warning.getNextWarning()) {
             if (PRIVILEGE_NOT_GRANTED.equals(warning.getSQLState())) {

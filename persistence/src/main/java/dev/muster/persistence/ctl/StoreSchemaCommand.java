@@ -22,6 +22,7 @@ final class StoreSchemaCommand {
             options for PostgreSQL:
               --grant ROLE             also grants an existing role the privileges that nodes need
               --no-transaction         with --print, omits BEGIN and COMMIT, for a migration tool that adds its own
+              --views                  the schema that holds the rows of views, instead of the store's schema
             """ + PostgresqlOptions.USAGE + "\noptions for Cassandra (--config also applies to PostgreSQL):\n"
                     + SchemaCommand.OPTIONS_USAGE;
 
@@ -32,6 +33,9 @@ final class StoreSchemaCommand {
 
         @Option(names = "--no-transaction", arity = "0")
         boolean omitsTransaction;
+
+        @Option(names = "--views", arity = "0")
+        boolean isForViews;
 
         @Mixin
         StoreOption store = new StoreOption();
@@ -70,15 +74,16 @@ final class StoreSchemaCommand {
     private static String runOnPostgresql(Options options, Map<String, String> environment) {
         String configFile = options.common.configFile();
         if (options.common.action().equals("--print")) {
-            String script = new PostgresqlSchemaInstaller(
-                            options.postgresql.schema(environment, configFile), options.role)
-                    .script();
+            PostgresqlSchemaInstaller installer =
+                    new PostgresqlSchemaInstaller(options.postgresql.schema(environment, configFile), options.role);
+            String script = options.isForViews ? installer.viewScript() : installer.script();
             return options.omitsTransaction ? script : "BEGIN;\n\n" + script + "\n\nCOMMIT;";
         }
         if (options.omitsTransaction) {
             throw new IllegalArgumentException("--no-transaction applies only to --print");
         }
         PostgresqlSettings settings = options.postgresql.settings(environment, configFile);
-        return new PostgresqlSchemaInstaller(settings.schema(), options.role).apply(settings);
+        PostgresqlSchemaInstaller installer = new PostgresqlSchemaInstaller(settings.schema(), options.role);
+        return options.isForViews ? installer.applyViews(settings) : installer.apply(settings);
     }
 }

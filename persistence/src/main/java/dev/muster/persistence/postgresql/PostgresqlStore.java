@@ -15,6 +15,8 @@ import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ViewStore;
+import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -27,6 +29,7 @@ public final class PostgresqlStore extends DatabaseStore {
 
     private final StoreContext context;
     private final PostgresqlChangeLog changeLog;
+    private final ViewStore views;
 
     private PostgresqlStore(ExtendedActorSystem system) {
         super(system);
@@ -40,6 +43,7 @@ public final class PostgresqlStore extends DatabaseStore {
                 SerializationExtension.get(system),
                 system.dispatcher());
         this.changeLog = new PostgresqlChangeLog(system, context);
+        this.views = PostgresqlViewStore.beside(database, NodeThreads.of(system));
         context.log().start();
         StoreHealth.of(system).watch(database::fault);
         StoreHealth.of(system).watch(context.log().stalls()::fault);
@@ -83,6 +87,11 @@ public final class PostgresqlStore extends DatabaseStore {
     @Override
     public ChangeLog changeLog() {
         return changeLog;
+    }
+
+    @Override
+    public Optional<ViewStore> viewStore() {
+        return Optional.of(views);
     }
 
     @Override

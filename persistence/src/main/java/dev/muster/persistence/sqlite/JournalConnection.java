@@ -164,7 +164,7 @@ public final class JournalConnection implements AutoCloseable {
         }
     }
 
-    /** Returns the driver's connection, on which tests count SQLite's work. */
+    /** Returns the driver's connection, on which a progress handler can count or limit SQLite's work. */
     Connection jdbc() {
         return connection;
     }

@@ -28,6 +28,7 @@ public final class OpenJournalFile implements AutoCloseable {
 
     private final SqliteWriter writer;
     private final SqliteReaderPool readers;
+    private final SqliteReaderPool viewReaders;
     private final PagedEventReader pagedEvents = new PagedEventReader();
     /** The number of users that have opened this store and not yet closed it. Guarded by {@link #OPEN_STORES}. */
     private int referenceCount;
@@ -37,6 +38,8 @@ public final class OpenJournalFile implements AutoCloseable {
         this.file = new PinnedFile(settings);
         this.writer = new SqliteWriter(settings, file, faultTracker, threads);
         this.readers = new SqliteReaderPool(settings, file, faultTracker, threads);
+        this.viewReaders = new SqliteReaderPool(
+                settings, file, faultTracker, threads, "muster-sqlite-view-reader", settings.readers() + 1);
     }
 
     /**
@@ -82,6 +85,11 @@ public final class OpenJournalFile implements AutoCloseable {
         return readers.submit(read);
     }
 
+    /** Like {@link #read}, on separate threads, so that the queries of views cannot delay recoveries. */
+    <T> CompletableFuture<T> readViews(JournalConnection.SqlWork<T> read) {
+        return viewReaders.submit(read);
+    }
+
     PagedEventReader pagedEvents() {
         return pagedEvents;
     }
@@ -111,6 +119,7 @@ public final class OpenJournalFile implements AutoCloseable {
                 OPEN_STORES.remove(settings.file());
                 writer.close();
                 readers.close();
+                viewReaders.close();
                 threads.close();
                 file.close();
             }

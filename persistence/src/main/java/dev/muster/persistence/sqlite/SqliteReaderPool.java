@@ -34,10 +34,20 @@ final class SqliteReaderPool implements AutoCloseable {
     private boolean isClosed;
 
     SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker, NodeThreads owner) {
+        this(settings, file, faultTracker, owner, "muster-sqlite-reader", settings.readers());
+    }
+
+    SqliteReaderPool(
+            SqliteSettings settings,
+            PinnedFile file,
+            SqliteFaultTracker faultTracker,
+            NodeThreads owner,
+            String name,
+            int size) {
         this.settings = settings;
         this.file = file;
         this.faultTracker = faultTracker;
-        this.threads = owner.newFixedPool(owner.numbered("muster-sqlite-reader"), settings.readers(), MAX_QUEUED_READS);
+        this.threads = owner.newFixedPool(owner.numbered(name), size, MAX_QUEUED_READS);
     }
 
     /** Runs a read on a pool thread. The future fails immediately if the queue is full or the pool is closed. */

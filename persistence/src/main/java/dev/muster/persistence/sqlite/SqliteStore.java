@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.Witness;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.CommitNotices;
 import dev.muster.persistence.store.DatabaseStore;
@@ -10,6 +11,8 @@ import dev.muster.persistence.store.OpenStores;
 import dev.muster.persistence.store.Snapshots;
 import dev.muster.persistence.store.States;
 import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ViewStore;
+import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -22,6 +25,7 @@ public final class SqliteStore extends DatabaseStore {
     private final CommitNotices notices;
     private final OpenJournalFile file;
     private final SqliteChangeLog changeLog;
+    private final ViewStore views;
 
     private SqliteStore(ExtendedActorSystem system) {
         super(system);
@@ -30,6 +34,7 @@ public final class SqliteStore extends DatabaseStore {
         this.notices = CommitNotices.of(system);
         this.file = OpenJournalFile.open(system);
         this.changeLog = new SqliteChangeLog(system, file);
+        this.views = new SqliteViewStore(file, NodeThreads.of(system));
     }
 
     /** Returns the SQLite store of an actor system, and opens it on first use. */
@@ -60,6 +65,11 @@ public final class SqliteStore extends DatabaseStore {
     @Override
     public ChangeLog changeLog() {
         return changeLog;
+    }
+
+    @Override
+    public Optional<ViewStore> viewStore() {
+        return Optional.of(views);
     }
 
     @Override

@@ -16,6 +16,7 @@ import dev.muster.persistence.plugin.PekkoValues;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ViewStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,9 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
     public abstract States states();
 
     public abstract Erasures erasures();
+
+    /** Returns the rows of views, or empty if this kind of store cannot hold them. Creates no table. */
+    public abstract Optional<ViewStore> viewStore();
 
     @Override
     public boolean erasesSnapshots() {

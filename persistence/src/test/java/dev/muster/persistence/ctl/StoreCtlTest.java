@@ -176,6 +176,31 @@ class StoreCtlTest {
     }
 
     @Test
+    void views_selects_their_schema_instead_of_the_stores() throws Exception {
+        execute("CREATE ROLE view_node");
+        String url = TestPostgresql.sharedUrl();
+
+        execute(run("schema", "--print", "--views", "--schema", "by_script", "--grant", "view_node"));
+        for (String schema : List.of("by_script", "by_command")) {
+            assertThat(run(
+                            "schema",
+                            "--apply",
+                            "--views",
+                            "--schema",
+                            schema,
+                            "--grant",
+                            "view_node",
+                            "--database",
+                            url))
+                    .contains(schema + "_views");
+
+            assertThat(query("SELECT has_table_privilege('view_node', '" + schema + "_views.view_row', 'DELETE')"))
+                    .isEqualTo("t");
+            assertThat(query("SELECT to_regnamespace('" + schema + "')")).isNull();
+        }
+    }
+
+    @Test
     void the_granted_role_can_remove_a_lost_member() throws Exception {
         execute("CREATE ROLE ctl_operator LOGIN PASSWORD 'secret'");
         run(

@@ -148,7 +148,7 @@ public final class Connector {
     }
 
     @SuppressWarnings("CatchingUnchecked") // A DataSource is user code.
-    private static Connection borrow(DataSource dataSource) throws SQLException {
+    static Connection borrow(DataSource dataSource) throws SQLException {
         try {
             return Objects.requireNonNull(dataSource.getConnection(), "the DataSource returned null");
         } catch (RuntimeException | Error failed) {

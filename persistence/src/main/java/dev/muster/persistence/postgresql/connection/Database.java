@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -25,7 +26,7 @@ import org.slf4j.Logger;
 
 /**
  * A node's connections to PostgreSQL, each with a thread of its own. They form five groups, so that a flood of one kind
- * of work cannot delay another. Thread safe.
+ * of work cannot delay another. Two more groups start when views first need them. Thread safe.
  *
  * <p>Every new connection must lead to the same store and find all writes that this node has seen acknowledged; see
  * {@link WriteCounter}. Once writes are known to be lost, every request fails, because the node's entities and its view
@@ -49,6 +50,9 @@ public final class Database implements AutoCloseable {
     private final RequestQueue cleanup;
     private final RequestQueue control;
     private final Worker controlWorker;
+    private final RequestQueue viewWrites;
+    private final RequestQueue viewQueries;
+    private final AtomicBoolean hasStartedViewWorkers = new AtomicBoolean();
     private final AtomicLong timeouts = new AtomicLong();
     private final AtomicReference<@Nullable StoreFault> loss = new AtomicReference<>();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
@@ -75,6 +79,8 @@ public final class Database implements AutoCloseable {
         this.cleanup = addGroup("cleanup", 1);
         this.control = addGroup("control", 1);
         this.controlWorker = workers.get(workers.size() - 1);
+        this.viewWrites = addGroup("view-writer", 1);
+        this.viewQueries = addGroup("view-reader", 2);
     }
 
     /**
@@ -84,7 +90,9 @@ public final class Database implements AutoCloseable {
      */
     public static Database open(PostgresqlSettings settings, NodeThreads threads, Runnable onUnknownOutcome) {
         Database database = new Database(settings, threads, onUnknownOutcome);
-        database.workers.forEach(worker -> worker.thread().start());
+        database.workers.stream()
+                .filter(worker -> !database.servesViews(worker))
+                .forEach(worker -> worker.thread().start());
         database.expireRequests();
         new Housekeeping(database).scheduleRound();
         return database;
@@ -114,12 +122,35 @@ public final class Database implements AutoCloseable {
         return control;
     }
 
-    /** Returns what currently keeps the store from working, if anything. */
+    RequestQueue viewWrites() {
+        startViewWorkers();
+        return viewWrites;
+    }
+
+    RequestQueue viewQueries() {
+        startViewWorkers();
+        return viewQueries;
+    }
+
+    private void startViewWorkers() {
+        if (!hasStartedViewWorkers.get() && hasStartedViewWorkers.compareAndSet(false, true)) {
+            workers.stream()
+                    .filter(this::servesViews)
+                    .forEach(worker -> worker.thread().start());
+        }
+    }
+
+    private boolean servesViews(Worker worker) {
+        return worker.queue() == viewWrites || worker.queue() == viewQueries;
+    }
+
+    /** Returns what currently keeps the store from working, if anything. Entities work without the views' connections. */
     public Optional<StoreFault> fault() {
         StoreFault lost = loss.get();
         return lost != null
                 ? Optional.of(lost)
                 : workers.stream()
+                        .filter(worker -> !servesViews(worker))
                         .map(Worker::fault)
                         .filter(Objects::nonNull)
                         .findFirst()
@@ -338,13 +369,24 @@ public final class Database implements AutoCloseable {
                 health.onTimedOut(request, obstacle);
                 reason = obstacle.describeTimeout(settings);
             } else {
-                reason = current.map(StoreFault::sentence)
+                reason = current.or(() -> request.argument() instanceof ViewConnections.QueuedTask<?>
+                                ? viewFault()
+                                : Optional.empty())
+                        .map(StoreFault::sentence)
                         .orElseGet(() -> settings.describe() + " did not respond within "
                                 + settings.timeout().toSeconds()
                                 + " s; check the server's load and its synchronous standby");
             }
             request.abandon(causes.computeIfAbsent(reason, text -> new IllegalStateException(text)));
         }
+    }
+
+    private Optional<StoreFault> viewFault() {
+        return workers.stream()
+                .filter(this::servesViews)
+                .map(Worker::fault)
+                .filter(Objects::nonNull)
+                .findFirst();
     }
 
     private List<Request<?, ?>> removeRequests(Predicate<Request<?, ?>> condition) {

@@ -78,7 +78,8 @@ final class Housekeeping {
                         List.of((int) WriteCounter.ROW_RETENTION.toDays(), MIN_KEPT_WRITERS - 1),
                         row -> {});
             }
-            terminateAbandonedBackends(session);
+            terminateAbandonedBackends(
+                    session::query, database.settings(), database.settings().timeout());
             isFailureLogged = false;
         } catch (SQLException failed) {
             if (!SqlErrors.wasRolledBack(failed)) {
@@ -94,18 +95,19 @@ final class Housekeeping {
         return true;
     }
 
-    private void terminateAbandonedBackends(Session session) throws SQLException {
-        PostgresqlSettings settings = database.settings();
-        session.query(
+    static void terminateAbandonedBackends(
+            ViewConnections.Statements statements, PostgresqlSettings settings, Duration maxSilence)
+            throws SQLException {
+        statements.run(
                 TERMINATE_ABANDONED,
                 List.of(
-                        settings.timeout().toMillis() / 1000.0,
+                        maxSilence.toMillis() / 1000.0,
                         PostgresqlSchema.qualify(Transaction.MARKER, settings.schema()),
                         PostgresqlSchema.qualify(UNMARKED_CALL, settings.schema())),
                 row -> LOG.warn(
                         "Terminated backend {} of {}, because its transaction had waited more than {} s for a node that is frozen or disconnected",
                         row.getInt(1),
                         settings.describe(),
-                        settings.timeout().toSeconds()));
+                        maxSilence.toSeconds()));
     }
 }

@@ -45,6 +45,11 @@ public final class Session {
         transaction.commit(sql, arguments, handler);
     }
 
+    /** Like {@link #query}, for a frequent call of a function. Uses a named statement if the connection allows it. */
+    void queryNamed(String sql, List<?> arguments, RowHandler handler) throws SQLException {
+        transaction.commitWrite(sql, arguments, () -> {}, handler);
+    }
+
     /** Like {@link #query}, but returns the rows. */
     public <T> List<T> list(String sql, List<?> arguments, RowMapper<T> mapper) throws SQLException {
         List<T> values = new ArrayList<>();

@@ -99,7 +99,7 @@ final class Worker {
     private static StoreFault connectionTimeout(PostgresqlSettings settings) {
         String remedy = settings.dataSource() == null
                 ? ""
-                : "; check that the server is up and that the pool has seven connections for this node alone";
+                : "; check that the server is up and that the pool has seven connections for this node alone, or ten with views";
         return new StoreFault(
                 StoreFault.Kind.UNAVAILABLE,
                 "Cannot use " + settings.describe() + ": timed out waiting for a connection" + remedy);

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.Ledger;
+import dev.muster.persistence.PluginFixture;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.sqlite.SqliteStore;
 import dev.muster.persistence.sqlite.Tombstones;
+import dev.muster.persistence.view.ViewRows;
+import dev.muster.persistence.view.ViewStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -61,6 +65,32 @@ class JournalRescueTest {
         for (String table : List.of("store", "entity", "event", "snapshot", "state")) {
             assertThat(missing(table)).as(table).isZero();
         }
+    }
+
+    @Test
+    void a_backup_keeps_the_views_and_a_rescue_drops_them() throws SQLException {
+        ActorSystem system = PluginFixture.start(SqliteConfig.on(damaged));
+        try {
+            ViewStore views = SqliteStore.of(system).viewStore().orElseThrow();
+            List<ViewStore.Row> rows = List.of(ViewRows.row("a", 1, "A", "key"), ViewRows.removal("b", 1));
+            List<ViewStore.Problem> problems = List.of(new ViewStore.Problem(new byte[1], 1, new byte[1]));
+            views.commit(views.open("view").join().id(), 0, ViewRows.READY, rows, problems, List.of())
+                    .join();
+            views.retire(views.open("retired").join().id()).join();
+        } finally {
+            PluginFixture.stop(system);
+        }
+        Path backup = folder.resolve("backup.db");
+
+        JournalBackup.create(damaged, backup);
+        JournalRescue rescue = JournalRescue.run(damaged, saved);
+
+        assertThat(SampleJournal.texts(backup, "SELECT count(*) FROM view_row")).containsExactly("2");
+        assertThat(SampleJournal.texts(saved, "SELECT name FROM sqlite_master WHERE name LIKE 'view%'"))
+                .isEmpty();
+        assertThat(rescue.losses().isEmpty()).as("%s", rescue.losses()).isTrue();
+        assertThat(rescue.saved()).isEqualTo(JournalInspection.inspect(whole));
+        assertThat(missing("store")).isZero();
     }
 
     @Test

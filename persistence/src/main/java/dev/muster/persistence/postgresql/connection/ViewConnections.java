@@ -1,0 +1,67 @@
+package dev.muster.persistence.postgresql.connection;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Runs the statements of views, and repeats them after a lost connection or a locked row. Thread safe. */
+public interface ViewConnections {
+    /** Selects the connections that run a task. */
+    enum Purpose {
+        WRITE,
+        QUERY,
+        /** A short read, which a node without views also runs. */
+        LISTING,
+        /** A short write, which a node without views also runs. */
+        CLEANUP
+    }
+
+    /** A connection on which each call is one round trip and one transaction on the primary. */
+    interface Statements {
+        void run(String sql, List<?> arguments, Session.RowHandler handler) throws SQLException;
+    }
+
+    /** Work that is safe to repeat, and whose result is not null. */
+    interface Task<R> {
+        R run(Statements statements) throws SQLException;
+    }
+
+    /** A task in one of a store's queues. */
+    record QueuedTask<R>(Task<R> task) implements RequestQueue.Task<R> {
+        @Override
+        public R run(Session session) throws SQLException {
+            return task.run(session::queryNamed);
+        }
+    }
+
+    /** Queues a task. It is not repeated for long after its deadline, a {@link System#nanoTime}. */
+    <R> CompletableFuture<R> run(Purpose purpose, long deadlineNanos, Task<R> task);
+
+    PostgresqlSettings settings();
+
+    /** Returns a text that has the server cancel a statement after a time. */
+    static String withTimeout(String sql, long millis) {
+        return "SET LOCAL statement_timeout = " + millis + ";" + Transaction.MARKER + sql;
+    }
+
+    /** Returns the connections of a store. Views have their own, so that they cannot delay the entities. */
+    static ViewConnections of(Database database) {
+        return new ViewConnections() {
+            @Override
+            public <R> CompletableFuture<R> run(Purpose purpose, long deadlineNanos, Task<R> task) {
+                RequestQueue queue = switch (purpose) {
+                    case WRITE -> database.viewWrites();
+                    case QUERY -> database.viewQueries();
+                    case LISTING -> database.reads();
+                    case CLEANUP -> database.cleanup();
+                };
+                return queue.run(new QueuedTask<>(task));
+            }
+
+            @Override
+            public PostgresqlSettings settings() {
+                return database.settings();
+            }
+        };
+    }
+}
