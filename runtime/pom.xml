@@ -28,7 +28,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Used only to change log levels if the application logs through Logback. -->
+    <!-- Used only to change log levels and to keep seeds quiet, if the application logs through Logback. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

@@ -104,6 +104,9 @@ public final class ApplicationKit implements AutoCloseable {
      * <p>The scenario runs more than once for some seeds: a few are repeated to check that they are deterministic, and
      * a failing one is run up to 300 times to find the faults that it needs.
      *
+     * <p>Only a seed that fails is logged: the run in its report is repeated once with its log. Other runs discard what
+     * the calling thread logs through Logback, or with another backend what Muster logs on that thread.
+     *
      * @param node returns the application's builder; it is called for each run
      * @return how often each kind of fault was injected, which shows whether the scenario exercises anything
      * @throws AssertionError for the first seed that fails, with the seed, a shortened trace and a Mermaid sequence

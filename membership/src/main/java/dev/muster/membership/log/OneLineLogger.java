@@ -54,6 +54,9 @@ public final class OneLineLogger extends AbstractLogger {
             String message,
             Object @Nullable [] arguments,
             @Nullable Throwable failure) {
+        if (MutedThreads.discards(marker)) {
+            return;
+        }
         Object[] sanitized = sanitizeArguments(arguments);
         Throwable cause = LogSanitizer.sanitize(failure);
         if (backend instanceof LocationAwareLogger locationAware) {

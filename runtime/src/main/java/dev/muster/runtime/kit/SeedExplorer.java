@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Runs a scenario with many seeds. When one fails, it leaves out as many of the injected faults as it can while the run
  * still fails in the same way, and reports that shorter run. The method is that of A. Zeller and R. Hildebrandt,
  * "Simplifying and Isolating Failure-Inducing Input" (IEEE TSE, 2002), using only complements.
+ *
+ * <p>Injected faults cause the same warnings as real ones, so all these runs are {@linkplain QuietLog quiet}. The run
+ * that is reported is then repeated once more with its log.
  */
 public final class SeedExplorer {
     /** The most runs that are spent on shrinking one failure. */
@@ -95,7 +98,7 @@ public final class SeedExplorer {
         boolean hasMetFault = false;
         for (int index = 0; index < count; index++) {
             long seed = firstSeed + index;
-            Result result = run(seed, strike -> true);
+            Result result = runQuietly(seed, strike -> true);
             if (result.failure() != null || index < REPEATED_SEEDS || index % REPEAT_INTERVAL == 0) {
                 requireRepeatable(seed, result);
             }
@@ -104,6 +107,7 @@ public final class SeedExplorer {
             }
             if (result.failure() != null) {
                 Result shortest = shrink(seed, result);
+                printLog(seed, shortest);
                 throw report(
                         seed,
                         shortest,
@@ -128,6 +132,14 @@ public final class SeedExplorer {
                             + " NEXT_RELEASE needs nextRelease(...), and a rare kind may need more seeds");
         }
         return Collections.unmodifiableMap(counts);
+    }
+
+    private Result runQuietly(long seed, Predicate<FaultInjector.Strike> isAllowed) {
+        return QuietLog.during(() -> run(seed, isAllowed));
+    }
+
+    private void printLog(long seed, Result result) {
+        run(seed, new HashSet<>(result.strikes())::contains);
     }
 
     private Result run(long seed, Predicate<FaultInjector.Strike> isAllowed) {
@@ -161,8 +173,9 @@ public final class SeedExplorer {
     }
 
     private void requireRepeatable(long seed, Result result) {
-        Result again = run(seed, strike -> true);
+        Result again = runQuietly(seed, strike -> true);
         if (!again.repeats(result)) {
+            printLog(seed, result);
             throw report(
                     seed,
                     result.failure() == null && again.failure() != null ? again : result,
@@ -178,7 +191,7 @@ public final class SeedExplorer {
             while (from < shortest.strikes().size() && runs++ < MAX_SHRINKING_RUNS) {
                 List<FaultInjector.Strike> kept = new ArrayList<>(shortest.strikes());
                 kept.subList(from, Math.min(from + chunk, kept.size())).clear();
-                Result attempt = run(seed, new HashSet<>(kept)::contains);
+                Result attempt = runQuietly(seed, new HashSet<>(kept)::contains);
                 if (attempt.failureKind().equals(failing.failureKind())) {
                     shortest = attempt;
                 } else {

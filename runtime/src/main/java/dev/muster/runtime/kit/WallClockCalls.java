@@ -1,5 +1,6 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
@@ -35,6 +36,7 @@ final class WallClockCalls {
             String calls = String.join(", ", findCalls(type));
             if (!calls.isEmpty()) {
                 LOG.warn(
+                        MutedThreads.NEVER_MUTED,
                         "[{}] calls {}, which ignores virtual time. Use the entity's now() instead",
                         type.getName(),
                         calls);

@@ -27,7 +27,7 @@ public final class LogWatcher extends TurboFilter {
     public static LogWatcher install(Consumer<String> onInternalError) {
         LogWatcher watcher = new LogWatcher(onInternalError);
         watcher.start();
-        loggerContext().addTurboFilter(watcher);
+        loggerContext().getTurboFilterList().add(0, watcher); // Ahead of the filter that keeps an exploration quiet.
         return watcher;
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
@@ -363,6 +364,7 @@ final class ReadBackCheck {
                     }
                     if (isSecondRun && !HAS_WARNED_OF_ORDER.get(type).getAndSet(true)) {
                         LOG.warn(
+                                MutedThreads.NEVER_MUTED,
                                 "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"
                                         + " is read back in another order. If the order matters, sort by a total order or"
                                         + " move that code to a factory method.",
