@@ -1,6 +1,7 @@
 package com.example.shop;
 
 import dev.muster.crdt.Counters;
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.spring.Entities;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -28,6 +29,11 @@ class CartController {
     @GetMapping("/carts/{id}")
     Cart.Total show(@PathVariable String id) {
         return carts.get(id).await(new Cart.Show());
+    }
+
+    @GetMapping("/carts/{id}/live")
+    ServerSentEvents live(@PathVariable String id) {
+        return ServerSentEvents.of(carts.get(id).watch(new Cart.Show()));
     }
 
     @GetMapping("/sold")

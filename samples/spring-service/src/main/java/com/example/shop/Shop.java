@@ -20,6 +20,11 @@ public class Shop {
         return NodeCustomizer.entitySettings(Cart.class, settings -> settings.withAskTimeout(Duration.ofSeconds(20)));
     }
 
+    @Bean
+    NodeCustomizer api() {
+        return node -> node.api(api -> api.expose(Cart.class, Cart.Add.class));
+    }
+
     /** Exports spans to the log, so that traces are visible without a collector. */
     @Bean
     SpanExporter loggingSpanExporter() {

@@ -1,0 +1,7 @@
+abstract class Context {
+    Node node;
+}
+
+class Stock extends Entity<Stock> {
+    record Reserve(long units) implements Request<Stock, Long> {}
+}

@@ -1,0 +1,6 @@
+import javax.net.ssl.SSLContext;
+
+abstract class Context {
+    SSLContext sslContext;
+    Supplier<String> tokens;
+}

@@ -1,0 +1,6 @@
+abstract class Context {
+    Node node;
+    Routes routes;
+
+    abstract String userOf(WebRequest request);
+}

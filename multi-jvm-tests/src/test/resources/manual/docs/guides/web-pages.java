@@ -1,0 +1,4 @@
+abstract class Context {
+    Node node;
+    Routes routes;
+}

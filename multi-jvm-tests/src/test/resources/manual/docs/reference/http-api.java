@@ -1,0 +1,3 @@
+abstract class Context {
+    Api api;
+}
