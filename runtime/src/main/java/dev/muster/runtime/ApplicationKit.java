@@ -6,6 +6,7 @@ import dev.muster.runtime.kit.DeclaredApplication;
 import dev.muster.runtime.kit.GuardedFeed;
 import dev.muster.runtime.kit.GuardedRef;
 import dev.muster.runtime.kit.GuardedTopic;
+import dev.muster.runtime.kit.GuardedViewQuery;
 import dev.muster.runtime.kit.SeedExplorer;
 import dev.muster.runtime.kit.SeedRun;
 import dev.muster.runtime.kit.TraceFormat;
@@ -19,6 +20,7 @@ import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.subscription.EntityTopic;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.StoredEntity;
 import dev.muster.sharding.testkit.simulation.Trace;
 import java.time.Duration;
@@ -190,6 +192,18 @@ public final class ApplicationKit implements AutoCloseable {
         SimulatedCluster cluster = run.requireOpenCluster();
         return new GuardedTopic<>(
                 run, EntityTopic.of(name, type, id -> cluster.testNode().entity(TopicEntity.class, id)));
+    }
+
+    /**
+     * Returns the query of all rows of a view, as {@link Node#view} does. The rows are kept in memory and follow the
+     * writes after a moment, so call {@link #settle} first, or use {@link ViewQuery#including}.
+     *
+     * @throws IllegalArgumentException if the application does not declare the view
+     */
+    public <R> ViewQuery<R> view(View<R> view) {
+        SimulatedNode testNode = run.requireOpenCluster().testNode();
+        return new GuardedViewQuery<>(
+                run, "view [" + view.name() + "]", DeclaredApplication.queryOf(testNode, view.definition()));
     }
 
     /**

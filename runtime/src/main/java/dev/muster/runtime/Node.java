@@ -229,6 +229,15 @@ public final class Node implements AutoCloseable {
     }
 
     /**
+     * Returns the query of all rows of a view, which can be narrowed, sorted, paged, counted and watched.
+     *
+     * @throws IllegalArgumentException if the node was started without that view
+     */
+    public <R> ViewQuery<R> view(View<R> view) {
+        return components.views().query(view.definition());
+    }
+
+    /**
      * Returns the cluster-wide locks and semaphores, which issue fencing tokens.
      *
      * @throws IllegalStateException if the node was started without {@link Builder#coordination}
@@ -909,6 +918,28 @@ public final class Node implements AutoCloseable {
 
         private Builder addConsumer(ConsumerDefinition<?> consumer) {
             declarations = declarations.withConsumer(consumer);
+            return this;
+        }
+
+        /**
+         * Adds a view of an entity type that this node hosts. Its rows are kept in the node's store, or in the
+         * {@link #viewDatabase} if that is Cassandra. The node is not {@linkplain Node#readiness ready} until the view
+         * has been built.
+         *
+         * @throws IllegalArgumentException if another view has the same name
+         */
+        public Builder view(View<?> view) {
+            declarations = declarations.withViews(declarations.views().with(view.definition()));
+            return this;
+        }
+
+        /**
+         * Sets the PostgreSQL database in which a cluster on Cassandra keeps the rows of its views. All nodes need the
+         * same one. The other stores keep the rows themselves.
+         */
+        public Builder viewDatabase(DataSource dataSource) {
+            declarations = declarations.withViews(
+                    declarations.views().withDatabase(Objects.requireNonNull(dataSource, "dataSource")));
             return this;
         }
 

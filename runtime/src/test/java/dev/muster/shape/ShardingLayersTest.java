@@ -73,6 +73,7 @@ class ShardingLayersTest {
             runtime.kit:            testkit.simulation
             runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
+            runtime.view:           testkit.simulation
             runtime.web:            foundation.json.FailureProblem
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime

@@ -27,6 +27,7 @@ import dev.muster.runtime.log.PekkoLog;
 import dev.muster.runtime.shutdown.PreShutdownHooks;
 import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.view.NodeViews;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.ShardingConfig;
@@ -101,6 +102,7 @@ public final class NodeConfig {
         roles.add(Consumers.STRIPES_ROLE);
         roles.add(Consumers.SKIPS_ROLE);
         roles.add(CommitNoticeActor.ROLE);
+        roles.add(NodeViews.ROLE);
         roles.add(AdminRoutes.ROLE);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
         required.put(ROLES, List.copyOf(roles));
@@ -153,7 +155,7 @@ public final class NodeConfig {
         return withRoles(config, TypeRoles.toRoles(types));
     }
 
-    private static Config withRoles(Config config, Collection<String> addedRoles) {
+    public static Config withRoles(Config config, Collection<String> addedRoles) {
         SortedSet<String> roles = new TreeSet<>(config.getStringList(ROLES));
         roles.addAll(addedRoles);
         return config.withValue(ROLES, ConfigValueFactory.fromIterable(roles));

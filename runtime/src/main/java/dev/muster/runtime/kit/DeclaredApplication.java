@@ -3,11 +3,16 @@ package dev.muster.runtime.kit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.coordination.SimulatedCoordination;
 import dev.muster.runtime.node.NodeDeclarations;
+import dev.muster.runtime.view.SimulatedViews;
+import dev.muster.runtime.view.TableName;
+import dev.muster.runtime.view.ViewDefinition;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
@@ -17,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
 public final class DeclaredApplication implements SimulatedApplication {
@@ -24,7 +30,11 @@ public final class DeclaredApplication implements SimulatedApplication {
     private final Config config;
     private final Map<String, Set<String>> queriesByType;
     private final SimulatedConsumers consumers;
+    private final Map<ViewDefinition<?>, TableName> viewTables;
     private final Map<SimulatedNode, SimulatedCoordination> coordinationByNode = new LinkedHashMap<>();
+
+    /** Null until a node of this release has started. */
+    private @Nullable SimulatedViews views;
 
     /**
      * Reads the application's settings.
@@ -43,6 +53,11 @@ public final class DeclaredApplication implements SimulatedApplication {
         try {
             this.config = KitSettings.read(declarations.settings());
             StoreChecks.validateConfig(config, declarations.entityTypes());
+            this.viewTables = declarations.views().definitions().isEmpty()
+                    ? Map.of()
+                    : declarations
+                            .views()
+                            .tables(declarations.entityTypes(), ProtocolTable.of(declarations.entityTypes()));
         } catch (IllegalArgumentException | ConfigException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
         }
@@ -78,8 +93,15 @@ public final class DeclaredApplication implements SimulatedApplication {
         return coordination;
     }
 
+    /** Returns the query of a view of a node's release. */
+    public static <R> ViewQuery<R> queryOf(SimulatedNode testNode, ViewDefinition<R> view) {
+        return SimulatedViews.of(testNode.cluster())
+                .query(view, ((DeclaredApplication) testNode.application()).viewTables);
+    }
+
     @Override
     public void onNodeRemoved(SimulatedNode node) {
+        SimulatedViews.of(node.cluster()).onNodeRemoved(node);
         coordinationByNode
                 .values()
                 .forEach(coordination -> coordination.onNodeRemoved(node.id().uid()));
@@ -89,11 +111,17 @@ public final class DeclaredApplication implements SimulatedApplication {
     public void onNodeStarted(SimulatedNode node) {
         CurrentSimulation.set(node.cluster());
         consumers.onNodeStarted(node);
+        views = SimulatedViews.of(node.cluster());
+        views.onNodeStarted(node, viewTables);
     }
 
     @Override
     public List<String> describeUnfinishedWork() {
-        return consumers.describeUnfinishedWork();
+        List<String> work = new ArrayList<>(consumers.describeUnfinishedWork());
+        if (views != null) {
+            work.addAll(views.describeUnfinishedWork());
+        }
+        return work;
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.ErasureJobs;
+import dev.muster.runtime.view.NodeViews;
 import dev.muster.sharding.Sharding;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,7 @@ public record NodeComponents(
         Crdts crdts,
         Sharding sharding,
         Consumers consumers,
+        NodeViews views,
         ErasureJobs erasures,
         @Nullable Coordination coordination,
         TimelineRecorder recorder,

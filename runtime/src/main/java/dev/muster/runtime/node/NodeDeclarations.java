@@ -4,6 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
+import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasCoordination whether the node serves locks, leaders and cells
  * @param routes adds the application's HTTP routes
  * @param apis declare the HTTP API, in order; empty if the node has none
+ * @param views the views, and where their rows are kept
  */
 public record NodeDeclarations(
         Map<String, Object> settings,
@@ -40,7 +42,8 @@ public record NodeDeclarations(
         List<ConsumerDefinition<?>> consumers,
         boolean hasCoordination,
         BiConsumer<Node, Routes> routes,
-        List<Consumer<Api>> apis) {
+        List<Consumer<Api>> apis,
+        ViewDeclarations views) {
 
     public NodeDeclarations {
         // Map.copyOf would lose the order and reject null values.
@@ -60,7 +63,16 @@ public record NodeDeclarations(
 
     public static NodeDeclarations empty() {
         return new NodeDeclarations(
-                Map.of(), null, null, List.of(), List.of(), List.of(), false, (node, routes) -> {}, List.of());
+                Map.of(),
+                null,
+                null,
+                List.of(),
+                List.of(),
+                List.of(),
+                false,
+                (node, routes) -> {},
+                List.of(),
+                ViewDeclarations.NONE);
     }
 
     /** Adds settings, replacing earlier values of the same keys. */
@@ -68,17 +80,35 @@ public record NodeDeclarations(
         Map<String, Object> merged = new LinkedHashMap<>(settings);
         merged.putAll(added);
         return new NodeDeclarations(
-                merged, tls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
+                merged, tls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis, views);
     }
 
     public NodeDeclarations withTls(TlsSettings newTls) {
         return new NodeDeclarations(
-                settings, newTls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
+                settings,
+                newTls,
+                dataSource,
+                entityTypes,
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                routes,
+                apis,
+                views);
     }
 
     public NodeDeclarations withDataSource(@Nullable DataSource newDataSource) {
         return new NodeDeclarations(
-                settings, tls, newDataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, routes, apis);
+                settings,
+                tls,
+                newDataSource,
+                entityTypes,
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                routes,
+                apis,
+                views);
     }
 
     public NodeDeclarations withEntityType(EntityType<?> type) {
@@ -91,7 +121,8 @@ public record NodeDeclarations(
                 consumers,
                 hasCoordination,
                 routes,
-                apis);
+                apis,
+                views);
     }
 
     public NodeDeclarations withCallOnlyType(EntityType<?> type) {
@@ -104,7 +135,8 @@ public record NodeDeclarations(
                 consumers,
                 hasCoordination,
                 routes,
-                apis);
+                apis,
+                views);
     }
 
     /**
@@ -125,12 +157,13 @@ public record NodeDeclarations(
                 append(consumers, consumer),
                 hasCoordination,
                 routes,
-                apis);
+                apis,
+                views);
     }
 
     public NodeDeclarations withCoordination() {
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, callOnlyTypes, consumers, true, routes, apis);
+                settings, tls, dataSource, entityTypes, callOnlyTypes, consumers, true, routes, apis, views);
     }
 
     public NodeDeclarations withTopics() {
@@ -141,7 +174,16 @@ public record NodeDeclarations(
 
     public NodeDeclarations withRoutes(BiConsumer<Node, Routes> newRoutes) {
         return new NodeDeclarations(
-                settings, tls, dataSource, entityTypes, callOnlyTypes, consumers, hasCoordination, newRoutes, apis);
+                settings,
+                tls,
+                dataSource,
+                entityTypes,
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                newRoutes,
+                apis,
+                views);
     }
 
     public NodeDeclarations withApi(Consumer<Api> api) {
@@ -154,7 +196,22 @@ public record NodeDeclarations(
                 consumers,
                 hasCoordination,
                 routes,
-                append(apis, api));
+                append(apis, api),
+                views);
+    }
+
+    public NodeDeclarations withViews(ViewDeclarations newViews) {
+        return new NodeDeclarations(
+                settings,
+                tls,
+                dataSource,
+                entityTypes,
+                callOnlyTypes,
+                consumers,
+                hasCoordination,
+                routes,
+                apis,
+                newViews);
     }
 
     private static <T> List<T> append(List<T> list, T element) {

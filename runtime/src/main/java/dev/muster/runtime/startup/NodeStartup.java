@@ -40,6 +40,8 @@ import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.StoreReaders;
+import dev.muster.runtime.view.NodeViews;
+import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
@@ -165,7 +167,11 @@ public final class NodeStartup {
         Application application = Application.of(declarations);
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
             StartupPlan uncheckedPlan = StartupPlan.create(
-                    declarations.settings(), declarations.tls(), declarations.dataSource(), application.entityTypes());
+                            declarations.settings(),
+                            declarations.tls(),
+                            declarations.dataSource(),
+                            application.entityTypes())
+                    .withViews(declarations.views());
             ApiDefinition definition =
                     ApiDefinition.create(declarations.apis(), uncheckedPlan.config(), uncheckedPlan.protocol());
             NodeApi api = new NodeApi(definition);
@@ -269,6 +275,7 @@ public final class NodeStartup {
                 lease,
                 plan.types().all(),
                 application.declarations().routes());
+        ViewDeclarations views = application.declarations().views();
         this.components = new NodeComponents(
                 settings,
                 system,
@@ -277,6 +284,11 @@ public final class NodeStartup {
                 crdts,
                 sharding,
                 application.consumers(),
+                resources.add(new NodeViews(
+                        system.classicSystem(),
+                        views.tables(plan.types().hosted(), plan.protocol()),
+                        plan.needsJournal(),
+                        views.database())),
                 resources.add(new ErasureJobs(system)),
                 coordination,
                 recorder,
@@ -329,6 +341,7 @@ public final class NodeStartup {
         joinCluster(deadline);
         components.api().open();
         components.consumers().activateShares();
+        components.views().start();
         if (plan.needsJournal()) {
             components.erasures().start();
         }

@@ -46,6 +46,9 @@ final class ReadinessChecks {
         if (needsJournal) {
             readiness.require("journal-writable", () -> checkJournalWritable(system));
         }
+        if (!node.views().isEmpty()) {
+            readiness.require("views", node.views()::whyNotReady);
+        }
         readiness.require(
                 "staying",
                 () -> node.shutdown().hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());

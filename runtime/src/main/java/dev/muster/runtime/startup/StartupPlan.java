@@ -21,6 +21,8 @@ import dev.muster.runtime.join.DowningSettingValues;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.ProtocolExcerpt;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.view.TableName;
+import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
@@ -142,6 +144,22 @@ public record StartupPlan(
                         key,
                         ConfigValueFactory.fromIterable(List.of(servers.strip().split("\\s*,\\s*", -1))))
                 : properties;
+    }
+
+    /**
+     * Returns a plan whose node advertises its views to the other members.
+     *
+     * @throws StartFailure if it does not host the entity type of one
+     */
+    StartupPlan withViews(ViewDeclarations views) {
+        try {
+            List<String> roles = views.tables(types.hosted(), protocol).values().stream()
+                    .map(TableName::role)
+                    .toList();
+            return new StartupPlan(settings, NodeConfig.withRoles(config, roles), types, protocol, store, checkedStore);
+        } catch (IllegalArgumentException e) {
+            throw new StartFailure(String.valueOf(e.getMessage()), e);
+        }
     }
 
     /** Returns this node's response to a join handshake. */

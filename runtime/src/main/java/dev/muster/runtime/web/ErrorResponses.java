@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import java.util.Map;
@@ -23,6 +24,9 @@ final class ErrorResponses {
         } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
+        } else if (FailureProblem.unwrap(thrown) instanceof ViewUnavailable) {
+            return WebResponse.problem(503, "the list is temporarily unavailable")
+                    .with("Retry-After", "1");
         } else if (FailureProblem.unwrap(thrown) instanceof EntityException failure) {
             FailureProblem problem = FailureProblem.of(failure, FailureProblem.Place.ROUTE, rejectionStatuses);
             if (problem.status() != 500) {

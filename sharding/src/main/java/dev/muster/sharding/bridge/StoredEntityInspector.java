@@ -76,6 +76,10 @@ public final class StoredEntityInspector {
         TypeStorage.requirePersistent(protocol);
     }
 
+    public CommittedStates committedStates() {
+        return new CommittedStates(typeContext);
+    }
+
     public boolean isEventSourced() {
         return protocol.isEventSourced();
     }

@@ -43,6 +43,15 @@ public final class ValueCodec<T> {
         return typeName;
     }
 
+    /**
+     * Describes the structure of the type, including the types that it contains.
+     *
+     * @throws IllegalArgumentException if the type cannot be serialized
+     */
+    public String describeSchema() {
+        return codec.describeSchema();
+    }
+
     /** Encodes a value and verifies that it can be decoded again. Throws {@link UnserializableMessage} if it cannot. */
     public byte[] encode(T value) {
         byte[] bytes = codec.encode(value).bytes();

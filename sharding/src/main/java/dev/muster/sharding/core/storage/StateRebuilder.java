@@ -5,6 +5,7 @@ import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -23,6 +24,11 @@ public final class StateRebuilder {
     private final RecoveryPlan plan;
     private long replayedTo;
     private boolean isEmpty;
+    private boolean hasEvents;
+
+    /** The number of the snapshot that the state is based on, or 0 once it cannot change {@link #hasEvents}. */
+    private long snapshotNr;
+
     private boolean hasMissingEvents;
     private @Nullable String failure;
 
@@ -57,6 +63,7 @@ public final class StateRebuilder {
         this.replayedTo = plan.replayAfterNr();
         Candidate start = plan.startSnapshot();
         this.isEmpty = start == null;
+        this.snapshotNr = start == null ? 0 : replayedTo;
         if (start != null && start.state() != null) {
             behavior.restoreState(start.state());
         }
@@ -75,20 +82,59 @@ public final class StateRebuilder {
             Supplier<EntityBehavior> behaviorFactory,
             Function<String, Optional<SelectedSnapshot>> snapshots,
             EventSource eventSource) {
-        StateRebuilder first = new StateRebuilder(
-                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
-        Result result = first.run(eventSource);
-        return first.hasMissingEvents
-                ? new StateRebuilder(
-                                type,
-                                RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true),
-                                behaviorFactory)
-                        .run(eventSource)
-                : result;
+        return replayAll(type, entityId, behaviorFactory, snapshots, eventSource)
+                .result();
     }
 
-    private Result run(EventSource eventSource) {
+    /** Is like {@link #rebuild}, but returns the rebuilder, which can {@link #catchUp} later. */
+    public static StateRebuilder replayAll(
+            TypeStorage type,
+            String entityId,
+            Supplier<EntityBehavior> behaviorFactory,
+            Function<String, Optional<SelectedSnapshot>> snapshots,
+            EventSource eventSource) {
+        StateRebuilder first = new StateRebuilder(
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
+        first.catchUp(eventSource);
+        if (!first.hasMissingEvents) {
+            return first;
+        }
+        StateRebuilder second = new StateRebuilder(
+                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true), behaviorFactory);
+        second.catchUp(eventSource);
+        return second;
+    }
+
+    /** Applies the entries that follow those already applied, and returns whether the state is complete. */
+    public boolean catchUp(EventSource eventSource) {
         handleGapUpTo(eventSource.replay(replayedTo + 1, this::replay));
+        return failure == null && !hasMissingEvents;
+    }
+
+    /**
+     * Returns whether the entity has stored an event since it was last erased, and not only replies or reminders. A
+     * snapshot does not show that, so the entries that it covers are read if it equals the initial state.
+     */
+    public boolean hasEvents(EventSource eventSource) {
+        if (!hasEvents && snapshotNr > 0) {
+            hasEvents = !behavior.state().equals(behaviorFactory.get().state()) || mayCoverEvents(eventSource);
+            snapshotNr = 0;
+        }
+        return hasEvents;
+    }
+
+    private boolean mayCoverEvents(EventSource eventSource) {
+        long generationStart = snapshotNr - snapshotNr % EntityGenerations.GENERATION_SPACING;
+        AtomicLong otherEntries = new AtomicLong();
+        eventSource.replay(generationStart + 1, entry -> {
+            if (entry.sequenceNr() <= snapshotNr && entry.payload() instanceof StoredDeliveryState) {
+                otherEntries.incrementAndGet();
+            }
+        });
+        return otherEntries.get() < snapshotNr - generationStart;
+    }
+
+    public Result result() {
         if (failure != null) {
             return new Result(null, replayedTo, failure, false);
         }
@@ -110,6 +156,7 @@ public final class StateRebuilder {
         try {
             if (!(stored.payload() instanceof StoredDeliveryState)) {
                 behavior.replayEvent(type.decodeEvent(stored.payload()));
+                hasEvents = true;
             }
             replayedTo = stored.sequenceNr();
             isEmpty = false;
@@ -125,6 +172,8 @@ public final class StateRebuilder {
         if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
             behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
             isEmpty = true;
+            hasEvents = false;
+            snapshotNr = 0;
         } else {
             hasMissingEvents = true;
             if (plan.unusedSnapshotsUpTo() > replayedTo) {

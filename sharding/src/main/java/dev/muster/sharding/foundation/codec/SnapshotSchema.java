@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotSchema {
     private final VersionedCodec states;
     private final String currentStateName;
+    private final int applyVersion;
     private final String applyVersionPrefix;
     private final String fingerprint;
 
@@ -48,10 +49,15 @@ public final class SnapshotSchema {
 
     SnapshotSchema(String entityTypeName, VersionedCodec states, JavaType stateType, int applyVersion) {
         this.states = states;
+        this.applyVersion = applyVersion;
         this.currentStateName =
                 VersionedCodec.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
         this.applyVersionPrefix = applyVersion + "-";
         this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
+    }
+
+    public int applyVersion() {
+        return applyVersion;
     }
 
     /** Returns a short string that identifies the apply version and the schema of the state. */

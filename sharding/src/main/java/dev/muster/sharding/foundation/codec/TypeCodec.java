@@ -70,6 +70,12 @@ public final class TypeCodec {
         return ShapeBuilder.shapeOf(type, description);
     }
 
+    /** Describes the type and the types that it contains. Fails like {@link #buildShape}. */
+    public String describeSchema() {
+        SchemaDescriber describer = new SchemaDescriber("");
+        return describer.describe(type, description) + "\n" + String.join("\n", describer.comparableLines());
+    }
+
     JavaType type() {
         return type;
     }

@@ -43,6 +43,17 @@ final class Latencies {
     }
 
     void transmit(String channel, String participant, boolean mayBeDelayed, Runnable arrival) {
+        long latencyNanos = drawLatencyNanos(channel, participant, mayBeDelayed);
+        long arrivalNanos = lastArrivalNanos.merge(channel, scheduler.nanoTime() + latencyNanos, Math::max);
+        transmitUnordered(arrivalNanos - scheduler.nanoTime(), arrival);
+    }
+
+    /** Is like {@link #transmit}, but for a pool of connections, on which one message can overtake another. */
+    void transmitInAnyOrder(String channel, String participant, Runnable arrival) {
+        transmitUnordered(drawLatencyNanos(channel, participant, true), arrival);
+    }
+
+    private long drawLatencyNanos(String channel, String participant, boolean mayBeDelayed) {
         long latencyNanos = isInstant ? 0 : faults.drawNanos("latency", channel, MIN_LATENCY, MAX_LATENCY);
         if (mayBeDelayed && faults.strikes(InjectedFault.DELAY, channel)) {
             long delayNanos = drawInjectedDelayNanos(channel);
@@ -50,8 +61,7 @@ final class Latencies {
                     participant, () -> channel + " is delayed by " + TimeUnit.NANOSECONDS.toMillis(delayNanos) + " ms");
             latencyNanos += delayNanos;
         }
-        long arrivalNanos = lastArrivalNanos.merge(channel, scheduler.nanoTime() + latencyNanos, Math::max);
-        transmitUnordered(arrivalNanos - scheduler.nanoTime(), arrival);
+        return latencyNanos;
     }
 
     void transmitUnordered(long delayNanos, Runnable arrival) {

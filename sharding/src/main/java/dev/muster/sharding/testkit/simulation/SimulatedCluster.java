@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private final Map<Long, String> memberNames = new HashMap<>();
 
     private final Map<SimulatedApplication, ProtocolTable> protocolTables = new HashMap<>();
+    private final Map<Class<?>, Object> services = new HashMap<>();
     private final Queue<ForeignAction> foreignActions = new ConcurrentLinkedQueue<>();
     /** The thread that runs the simulation, or null between two calls of {@link #runOnCurrentThread}. */
     private volatile @Nullable Thread kitThread = Thread.currentThread();
@@ -118,6 +120,11 @@ public final class SimulatedCluster implements AutoCloseable {
         SimulatedNode node = new SimulatedNode(this, index, ++lastUid, release);
         memberNames.put(lastUid, node.name());
         return node;
+    }
+
+    /** Returns the one instance of a service that outlives the releases, such as a database, and creates it first. */
+    public <T> T service(Class<T> type, Supplier<T> factory) {
+        return type.cast(services.computeIfAbsent(type, any -> factory.get()));
     }
 
     public VirtualScheduler scheduler() {

@@ -34,7 +34,13 @@ public final class SimulatedStore {
     private final EnvelopeSerializer serializer;
     private final NavigableMap<String, StoredData> byPersistenceId = new TreeMap<>();
     private final List<Consumer<String>> journalListeners = new ArrayList<>();
+    private final List<ChangeListener> changeListeners = new ArrayList<>();
     private final InMemoryStore memory;
+
+    /** Is told of each committed event, state and erasure, with the entity's new sequence number or revision. */
+    public interface ChangeListener {
+        void onChanged(String entityType, String entityId, long version, boolean isErasure);
+    }
 
     enum Access {
         READ,
@@ -86,6 +92,15 @@ public final class SimulatedStore {
         journalListeners.add(listener);
     }
 
+    public void addChangeListener(ChangeListener listener) {
+        changeListeners.add(listener);
+    }
+
+    private void reportChange(String persistenceId, long version, boolean isErasure) {
+        EntityName entity = entityOf(persistenceId);
+        changeListeners.forEach(listener -> listener.onChanged(entity.type(), entity.id(), version, isErasure));
+    }
+
     InMemoryStore memory() {
         return memory;
     }
@@ -93,6 +108,9 @@ public final class SimulatedStore {
     CompletableFuture<?> commitEntries(String persistenceId, Journal writer, List<JournalEntry> entries) {
         return dataOf(persistenceId).append(writer, entries).thenRun(() -> {
             entries.forEach(entry -> traceCommit(persistenceId, entry.payload()));
+            entries.stream()
+                    .filter(entry -> entry.payload() instanceof StoredEvent)
+                    .forEach(entry -> reportChange(persistenceId, entry.sequenceNr(), false));
             if (!isPatchLog(persistenceId)) {
                 journalListeners.forEach(listener -> listener.accept(persistenceId));
             }
@@ -102,6 +120,7 @@ public final class SimulatedStore {
     CompletableFuture<?> commitDeletion(String persistenceId, Journal writer, long sequenceNr) {
         return dataOf(persistenceId).deleteJournalTo(writer, sequenceNr).thenAccept(isErased -> {
             if (isErased && !isPatchLog(persistenceId)) {
+                reportChange(persistenceId, sequenceNr, true);
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
                 journalListeners.forEach(listener -> listener.accept(persistenceId));
             }
@@ -113,6 +132,7 @@ public final class SimulatedStore {
         StoredData data = dataOf(persistenceId);
         Object before = data.stateRecord().orElse(null);
         return data.writeState(held, revision, value).thenRun(() -> {
+            reportChange(persistenceId, revision, value == null);
             if (value == null) {
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
             } else if (!(before instanceof StoredState old
@@ -212,7 +232,7 @@ public final class SimulatedStore {
     }
 
     /** Has no stack trace, which would show only the kit and is logged for every fault of every seed. */
-    private static IllegalStateException injectedFailure(String reason) {
+    static IllegalStateException injectedFailure(String reason) {
         IllegalStateException failure = new IllegalStateException("injected fault: " + reason);
         failure.setStackTrace(new StackTraceElement[0]);
         return failure;

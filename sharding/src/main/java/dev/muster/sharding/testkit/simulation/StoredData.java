@@ -154,7 +154,7 @@ public final class StoredData {
         patchLog = log;
     }
 
-    private long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+    long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
         journal()
                 .tailMap(fromSequenceNr, true)
                 .values()
@@ -163,6 +163,10 @@ public final class StoredData {
     }
 
     /** Returns the serialized size of all journal entries, snapshots and states that were ever written. */
+    long recordRevision() {
+        return data.revision();
+    }
+
     long bytesWritten() {
         return bytesWritten;
     }

@@ -1,0 +1,76 @@
+package dev.muster.runtime.view;
+
+import dev.muster.runtime.ViewQuery;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The views that one node declares, and the workers of those that are assigned to it. Thread safe. */
+final class DeclaredViews {
+    private final Map<String, LocalView<?>> byName = new LinkedHashMap<>();
+    private final Map<String, ViewWorker> workers = new LinkedHashMap<>();
+    private boolean isClosed;
+
+    DeclaredViews(Map<ViewDefinition<?>, TableName> tables, Function<TableName, ViewHost> hosts) {
+        tables.forEach((definition, table) ->
+                byName.put(definition.name(), new LocalView<>(definition, table, hosts.apply(table))));
+    }
+
+    List<LocalView<?>> all() {
+        return new ArrayList<>(byName.values());
+    }
+
+    /**
+     * Returns the view with a name.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    LocalView<?> require(String name) {
+        LocalView<?> view = byName.get(name);
+        if (view == null) {
+            throw new IllegalArgumentException("this node has no view [" + name + "], only " + byName.keySet()
+                    + "; register it with Node.Builder.view");
+        }
+        return view;
+    }
+
+    @SuppressWarnings("unchecked") // The row classes are the same.
+    <R> ViewQuery<R> query(ViewDefinition<R> definition) {
+        LocalView<?> view = require(definition.name());
+        if (!view.definition().isInterchangeableWith(definition)) {
+            throw new IllegalArgumentException("this node has another definition of the view [" + definition.name()
+                    + "]; query the same View that was passed to Node.Builder.view");
+        }
+        return IndexedQuery.all((LocalView<R>) view);
+    }
+
+    /** Starts or stops the worker of a view. */
+    synchronized void setAssigned(LocalView<?> view, boolean isAssigned) {
+        String name = view.definition().name();
+        ViewWorker running = workers.get(name);
+        if (isAssigned && running == null && !isClosed) {
+            ViewWorker worker = new ViewWorker(view);
+            workers.put(name, worker);
+            worker.start();
+        } else if (!isAssigned && running != null) {
+            workers.remove(name);
+            running.stop();
+        }
+    }
+
+    synchronized Optional<ViewWorker> workerOf(LocalView<?> view) {
+        return Optional.ofNullable(workers.get(view.definition().name()));
+    }
+
+    synchronized void close() {
+        isClosed = true;
+        for (LocalView<?> view : byName.values()) {
+            setAssigned(view, false);
+            view.setObstacle("this node has stopped");
+            view.watches().close();
+        }
+    }
+}

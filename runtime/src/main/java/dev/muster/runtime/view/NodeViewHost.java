@@ -1,0 +1,112 @@
+package dev.muster.runtime.view;
+
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.reading.StoreReader.IdPage;
+import dev.muster.persistence.reading.StoreReader.IdSource;
+import dev.muster.persistence.store.DatabaseStore;
+import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ViewStore;
+import dev.muster.sharding.bridge.CommittedStates;
+import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.foundation.threads.SubscriberThreads;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import org.apache.pekko.actor.ActorSystem;
+
+/** Runs views on a real node. Thread safe. */
+final class NodeViewHost implements ViewHost {
+    /** Leaves room for included entities, and for calls that have timed out and never return. */
+    private static final int MAX_LOAD_THREADS = 1024;
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    private final ActorSystem system;
+    private final NodeThreads threads;
+    private final DatabaseStore entities;
+    private final ViewStore rows;
+    private final CommittedStates.Source source;
+    private final Executor listingThreads;
+
+    NodeViewHost(ActorSystem system, DatabaseStore entities, ViewStore rows) {
+        this.system = system;
+        this.threads = NodeThreads.of(system);
+        this.entities = entities;
+        this.rows = rows;
+        this.source = new ReaderSource(entities);
+        this.listingThreads = newPool("muster-view-listing");
+    }
+
+    @Override
+    public Platform platform() {
+        return Platform.of(system);
+    }
+
+    @Override
+    public ViewStore store() {
+        return rows;
+    }
+
+    @Override
+    public ChangeLog changeLog() {
+        return entities.changeLog();
+    }
+
+    @Override
+    public CommittedStates statesOf(TableName table) {
+        return StoredEntityInspectors.of(system).forType(table.entityType()).committedStates();
+    }
+
+    @Override
+    public CommittedStates.Source source() {
+        return source;
+    }
+
+    @Override
+    public CompletableFuture<IdPage> listIds(String entityType, IdSource table, Optional<String> cursor, int limit) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try (StoreReader reader = entities.openReader()) {
+                        return reader.listIds(entityType, table, cursor, limit);
+                    }
+                },
+                listingThreads);
+    }
+
+    @Override
+    public Executor executor() {
+        return system.getDispatcher();
+    }
+
+    @Override
+    public Executor loadThreads(String view) {
+        return newPool("muster-view-" + view);
+    }
+
+    private Executor newPool(String name) {
+        ExecutorService pool = threads.newElasticPool(threads.numbered(name), MAX_LOAD_THREADS);
+        system.registerOnTermination((Runnable) pool::shutdownNow);
+        return pool;
+    }
+
+    @Override
+    public Executor callbackThreads() {
+        return SubscriberThreads.of(system);
+    }
+
+    @Override
+    public void schedule(Duration delay, Runnable task) {
+        threads.delayed(delay, executor()).execute(task);
+    }
+
+    @Override
+    public CompletableFuture<?> whenMayHaveChanged(ViewStore.Table seen) {
+        CompletableFuture<Void> due = new CompletableFuture<>();
+        schedule(POLL_INTERVAL, () -> due.complete(null));
+        return due;
+    }
+}

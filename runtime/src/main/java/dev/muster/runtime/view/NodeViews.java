@@ -1,0 +1,278 @@
+package dev.muster.runtime.view;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.persistence.EventLog;
+import dev.muster.persistence.postgresql.PostgresqlViewStore;
+import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.store.DatabaseStore;
+import dev.muster.persistence.view.ViewStore;
+import dev.muster.persistence.view.ViewStore.Table;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.ViewQuery;
+import dev.muster.runtime.ViewStatus;
+import dev.muster.runtime.store.NodeStore;
+import dev.muster.sharding.cluster.placement.StoreAccess;
+import dev.muster.sharding.cluster.release.ReleaseRoles;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import javax.sql.DataSource;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The views of a real node. Each member advertises its tables as roles, and every table's worker runs on one of the
+ * members that declare it, so both releases keep their own rows current during a rolling deployment. Members choose by
+ * rendezvous hashing, without agreement, because two workers of one table are safe. Thread safe.
+ */
+public final class NodeViews implements AutoCloseable {
+    /** The role of members whose writes every change log reports. */
+    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "views";
+
+    private static final Logger LOG = OneLineLogger.of(NodeViews.class);
+    private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
+    private static final String EARLIER_VERSION = "a member runs a version of Muster without views, whose writes"
+            + " this store cannot report; the view is built once all members are upgraded";
+
+    private final ActorSystem system;
+    private final DeclaredViews views;
+
+    /** Null if the node has no place for rows, and therefore no views. */
+    private final @Nullable ViewHost host;
+
+    /** The first wait for each view. A later rebuild must not make all nodes unready. */
+    private final Map<String, CompletableFuture<Table>> firstBuilds = new HashMap<>();
+
+    /** The views whose rows are being discarded, or have been, because of a member of an earlier version. */
+    private final Map<String, CompletableFuture<?>> discards = new HashMap<>();
+
+    private volatile boolean isClosed;
+
+    /**
+     * Creates the views of a node whose sharding has started.
+     *
+     * @param database where the rows are kept if the store cannot hold them, or null
+     * @throws StartFailure if the store cannot serve the views
+     */
+    public NodeViews(
+            ActorSystem system,
+            Map<ViewDefinition<?>, TableName> tables,
+            boolean hasStore,
+            @Nullable DataSource database) {
+        this.system = system;
+        DatabaseStore store = hasStore ? NodeStore.open(system) : null;
+        ViewStore rows = store == null ? null : openRows(system, store, database, !tables.isEmpty());
+        this.host = store == null || rows == null ? null : new NodeViewHost(system, store, rows);
+        tables.values().forEach(this::requireFencedWrites);
+        this.views = new DeclaredViews(tables, table -> Objects.requireNonNull(host));
+    }
+
+    private static @Nullable ViewStore openRows(
+            ActorSystem system, DatabaseStore store, @Nullable DataSource database, boolean isNeeded) {
+        Optional<ViewStore> own = store.viewStore();
+        if (own.isPresent() && database != null) {
+            throw new StartFailure("viewDatabase(...) is only for clusters on Cassandra; remove it, because this store"
+                    + " keeps the rows of views itself");
+        }
+        if (own.isEmpty() && database == null && isNeeded) {
+            throw new StartFailure("views need a PostgreSQL database for their rows when the store is Cassandra;"
+                    + " pass one to Node.Builder.viewDatabase");
+        }
+        return database == null ? own.orElse(null) : PostgresqlViewStore.on(database, system);
+    }
+
+    /** A stale writer could replace events without raising the entity's version. */
+    private void requireFencedWrites(TableName table) {
+        NodeStore.of(system)
+                .provider()
+                .whyWritesAreUnfenced(system.settings().config(), table.entityType())
+                .ifPresent(reason -> {
+                    throw new StartFailure(
+                            "the view [" + table.view() + "] cannot list " + table.entityType() + ": " + reason);
+                });
+    }
+
+    /** Starts the background work. Call this once, when the node has joined its cluster. */
+    public synchronized void start() {
+        if (host == null) {
+            return;
+        }
+        if (!isEmpty()) {
+            assignWorkers();
+        }
+        scheduleCleanUp(new ViewJanitor(host.store(), host.changeLog()));
+    }
+
+    /**
+     * Returns the query of all rows of a view.
+     *
+     * @throws IllegalArgumentException if the node does not declare it
+     */
+    public <R> ViewQuery<R> query(ViewDefinition<R> definition) {
+        return views.query(definition);
+    }
+
+    /** Returns the status of the view with a name, and throws like {@link #query}. */
+    public CompletionStage<ViewStatus> status(String name) {
+        return views.require(name).status();
+    }
+
+    /** Discards the rows of the view with a name, which is unavailable until it has been built again. */
+    public CompletionStage<?> rebuild(String name) {
+        return views.require(name).discardRows();
+    }
+
+    public boolean isEmpty() {
+        return views.all().isEmpty();
+    }
+
+    /** Returns which view keeps the node from being ready, if any. Does not block. */
+    public synchronized Optional<String> whyNotReady() {
+        return views.all().stream()
+                .filter(view -> !view.definition().isBuiltInBackground() && !hasBeenBuilt(view))
+                .findFirst()
+                .map(view -> "the view [" + view.tableName().view() + "] is being built"
+                        + view.monitor()
+                                .lastFailure()
+                                .map(Failures::describe)
+                                .or(() -> views.workerOf(view).flatMap(ViewWorker::failure))
+                                .map(reason -> ", which keeps failing: " + reason)
+                                .orElse(""));
+    }
+
+    /** Describes each view from this node's perspective. Does not block. */
+    public synchronized List<ViewReport> reports() {
+        return views.all().stream().map(this::report).toList();
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        firstBuilds.values().forEach(wait -> wait.cancel(false));
+        views.close();
+    }
+
+    private boolean hasBeenBuilt(LocalView<?> view) {
+        CompletableFuture<Table> build = firstBuilds.get(view.tableName().view());
+        return build != null && build.isDone();
+    }
+
+    private ViewReport report(LocalView<?> view) {
+        Optional<ViewWorker> worker = views.workerOf(view);
+        Optional<Table> table = worker.flatMap(ViewWorker::filler).map(TableFiller::table);
+        Duration lag = worker.map(ViewWorker::lag).orElse(Duration.ZERO);
+        Duration stall =
+                worker.isPresent() && EventLog.of(system) instanceof ConsumerLog log ? log.stalledFor() : Duration.ZERO;
+        return new ViewReport(
+                view.tableName(),
+                worker.isPresent(),
+                view.obstacle().isPresent()
+                        || !table.map(known -> known.progress().isReady()).orElseGet(() -> hasBeenBuilt(view)),
+                lag.compareTo(stall) >= 0 ? lag : stall,
+                table.map(Table::problemCount).orElse(0L),
+                view.obstacle().or(() -> worker.flatMap(ViewWorker::failure)),
+                view.counters().rowsWritten(),
+                view.counters().failures(),
+                view.watches().subscriberCount());
+    }
+
+    private synchronized void assignWorkers() {
+        if (isClosed) {
+            return;
+        }
+        ViewHost running = Objects.requireNonNull(host);
+        running.schedule(ASSIGNMENT_INTERVAL, this::assignWorkers);
+        Cluster cluster = Cluster.get(system);
+        CurrentClusterState state = cluster.state();
+        boolean mayMissWrites = running.changeLog().missesWritesOfEarlierVersions()
+                && membersOf(state).stream()
+                        .anyMatch(member -> !member.hasRole(ROLE) && !ReleaseRoles.hostsNothing(member.getRoles()));
+        for (LocalView<?> view : views.all()) {
+            String name = view.tableName().view();
+            boolean isChosen = chooseWorker(view.tableName(), state).equals(Optional.of(cluster.selfAddress()));
+            CompletableFuture<?> discard = discards.get(name);
+            if (discard == null ? mayMissWrites : discard.isCompletedExceptionally()) {
+                discard = view.discardRows();
+                discards.put(name, discard);
+            }
+            if (discard != null && !mayMissWrites && discard.isDone() && !discard.isCompletedExceptionally()) {
+                discards.remove(name);
+            }
+            boolean isBlocked = discards.containsKey(name);
+            view.setObstacle(isBlocked ? EARLIER_VERSION : null);
+            views.setAssigned(view, isChosen && !isBlocked);
+            CompletableFuture<Table> build =
+                    firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
+            if (isBlocked) {
+                build.cancel(false); // Waiting for this view would stop the upgrade that it needs.
+            }
+        }
+    }
+
+    private Optional<Address> chooseWorker(TableName table, CurrentClusterState state) {
+        List<Address> candidates = membersOf(state).stream()
+                .filter(member -> member.hasRole(table.role())
+                        && member.status().equals(MemberStatus.up())
+                        && !state.unreachable().contains(member))
+                .map(Member::address)
+                .toList();
+        List<Address> withStore = StoreAccess.of(system).retainHostsWithStore(table.entityType(), candidates);
+        return (withStore.isEmpty() ? candidates : withStore)
+                .stream()
+                        .max(Comparator.comparing(
+                                address -> KeyEncoding.sha256((table.fingerprint() + address).getBytes(UTF_8)),
+                                FieldFilter.KEY_ORDER));
+    }
+
+    private static List<Member> membersOf(CurrentClusterState state) {
+        List<Member> members = new ArrayList<>();
+        state.getMembers().forEach(members::add);
+        return members;
+    }
+
+    /** Every node with a store cleans up, because the release that has removed the last view must do so too. */
+    private void scheduleCleanUp(ViewJanitor janitor) {
+        NodeThreads.of(system)
+                .delayed(CLEAN_UP_INTERVAL, system.getDispatcher())
+                .execute(() -> {
+                    if (isClosed) {
+                        return;
+                    }
+                    CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
+                            .thenCompose(due -> janitor.runRound(this::isDeclared))
+                            .whenComplete((done, failure) -> {
+                                if (failure != null && !isClosed) {
+                                    LOG.warn(
+                                            "Failed to delete unused rows of views, and will retry: [{}]",
+                                            Failures.describe(failure));
+                                }
+                                scheduleCleanUp(janitor);
+                            });
+                });
+    }
+
+    /** A node that is not up may have an incomplete list of members, so it takes every table for declared. */
+    private boolean isDeclared(TableName table) {
+        Cluster cluster = Cluster.get(system);
+        return !cluster.selfMember().status().equals(MemberStatus.up())
+                || membersOf(cluster.state()).stream().anyMatch(member -> member.hasRole(table.role()));
+    }
+}

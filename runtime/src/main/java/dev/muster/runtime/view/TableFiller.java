@@ -1,0 +1,421 @@
+package dev.muster.runtime.view;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
+import dev.muster.persistence.reading.StoreReader.IdPage;
+import dev.muster.persistence.reading.StoreReader.IdSource;
+import dev.muster.persistence.view.ChangeLog;
+import dev.muster.persistence.view.ChangeLog.Change;
+import dev.muster.persistence.view.ViewStore.Problem;
+import dev.muster.persistence.view.ViewStore.Progress;
+import dev.muster.persistence.view.ViewStore.Row;
+import dev.muster.persistence.view.ViewStore.Table;
+import dev.muster.runtime.view.ChangeQueue.Load;
+import dev.muster.runtime.view.RowLoader.Loaded;
+import dev.muster.sharding.bridge.CommittedStates;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/**
+ * Builds a table and keeps it current, until it is stopped or an operation fails. Thread safe.
+ *
+ * <pre>
+ *   change log ---------+
+ *   list of ids (build) +--&gt; ChangeQueue --&gt; RowLoader --&gt; unwritten results --&gt; one commit at a time
+ *   failures (retries) -+
+ * </pre>
+ *
+ * <p>A build takes an offset in the change log first, and then lists the ids while it already follows the log. Rows
+ * carry their entity's version, so the overlap does no harm. Each commit stores a position up to which all results have
+ * been written, and succeeds only if no other filler has committed since. Two fillers are therefore safe, and choosing
+ * one only avoids wasted work.
+ *
+ * <p>One pass runs at a time: the scan of the ids, or a retry of all failed entities. It ends when its last checkpoint
+ * has been committed. Retries also poll the workflows that write patches, which the change log does not report.
+ */
+final class TableFiller {
+    private static final Logger LOG = OneLineLogger.of(TableFiller.class);
+
+    /** Loads that take longer than {@link #SLOW_LOAD} do not count toward this limit. */
+    private static final int MAX_RECENT_LOADS = 32;
+
+    private static final Duration SLOW_LOAD = Duration.ofMillis(100);
+    private static final int MAX_RUNNING_LOADS = 256;
+    private static final int MAX_WAITING_LOADS = 2000;
+    private static final int MAX_UNWRITTEN_ROWS = 1000;
+    private static final int IDS_PER_PAGE = 200;
+    private static final int MAX_POLLED_ENTITIES = 200;
+    private static final Backoff RETRY_BACKOFF = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
+    /** A build waits for this many retries of states that could not be read, because the store may have had a blip. */
+    private static final int RETRIES_BEFORE_READY = 5;
+
+    /** A new offset without any rows is stored only this often. */
+    private static final long IDLE_COMMIT_NANOS = Duration.ofSeconds(30).toNanos();
+
+    private final TableName name;
+    private final ViewHost host;
+    private final RowLoader<?> loader;
+    private final CommittedStates states;
+    private final ViewCounters counters;
+    private final IdSource idSource;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final ChangeQueue queue = new ChangeQueue();
+    private final Map<String, Row> unwrittenRows = new LinkedHashMap<>();
+
+    /** Why each loaded entity has failed; empty if it has not. */
+    private final Map<String, Optional<String>> unwrittenOutcomes = new LinkedHashMap<>();
+
+    /** The last loaded version of each entity that writes patches. */
+    private final Map<String, Long> polledVersions = new LinkedHashMap<>();
+
+    private final ChangeLog.Feed feed;
+    private Table table;
+
+    /** The position after everything that has been queued. */
+    private FillPosition queued;
+
+    /** The position up to which everything has been loaded. */
+    private FillPosition loaded;
+
+    private Pass pass;
+    private long handledPasses;
+    private byte[] lastRetriedId = new byte[0];
+    private int retryCount;
+    private boolean hasUnreadStates;
+    private boolean isReadingFeed;
+    private boolean isReadingPage;
+    private boolean isCommitting;
+    private boolean isSlowLoadCheckScheduled;
+    private long lastCommitNanos;
+    private long oldestUnwrittenMillis = Long.MAX_VALUE;
+    private long oldestCommittingMillis = Long.MAX_VALUE;
+
+    private enum Pass {
+        SCANNING,
+        RETRYING,
+        /** All entities of the pass have been queued. */
+        FINISHING,
+        SCHEDULED,
+        NONE
+    }
+
+    /** Creates a filler that continues from a table's stored position. */
+    TableFiller(LocalView<?> view, Table table, FillPosition position) {
+        this.name = view.tableName();
+        this.host = view.host();
+        this.loader = view.loader();
+        this.states = view.states();
+        this.counters = view.counters();
+        this.idSource = view.idSource();
+        this.table = table;
+        this.queued = position;
+        this.loaded = position;
+        this.pass = position.isScanning() ? Pass.SCANNING : Pass.RETRYING;
+        this.lastCommitNanos = host.platform().nanoTime();
+        FillPosition.polledIdsOf(table.progress()).forEach(id -> polledVersions.put(id, 0L));
+        this.feed = host.changeLog().follow(name.entityType(), idSource, position.offset());
+    }
+
+    /** Returns a future that fails with the first failure, or completes when the filler is stopped. */
+    synchronized CompletableFuture<Void> start() {
+        advance();
+        return ended;
+    }
+
+    synchronized void stop() {
+        ended.complete(null);
+        feed.cancel();
+    }
+
+    /** Returns when the oldest change happened that is known and not written, or {@code Long.MAX_VALUE}. */
+    synchronized long oldestChangeMillis() {
+        return Math.min(queue.oldestChangeMillis(), Math.min(oldestUnwrittenMillis, oldestCommittingMillis));
+    }
+
+    synchronized Table table() {
+        return table;
+    }
+
+    synchronized Set<String> polledIds() {
+        return Set.copyOf(polledVersions.keySet());
+    }
+
+    /** Returns whether the table is ready, and contains every change that the feed has delivered. */
+    synchronized boolean isIdle() {
+        return table.progress().isReady() && queue.isEmpty() && !isCommitting && !isReadingPage;
+    }
+
+    /** Starts whatever can start. Every result ends with a call of this method. */
+    private void advance() {
+        if (!isReadingFeed && queue.waitingCount() < MAX_WAITING_LOADS) {
+            isReadingFeed = true;
+            run(feed::next, this::onChanges);
+        }
+        if (!isReadingPage && queue.waitingCount() < IDS_PER_PAGE) {
+            readNextPage();
+        }
+        if (unwrittenOutcomes.size() < MAX_UNWRITTEN_ROWS) {
+            startLoads();
+        }
+        if (!isCommitting) {
+            commitIfNeeded();
+        }
+    }
+
+    private void onChanges(ChangeLog.Batch batch) {
+        isReadingFeed = false;
+        long oldestMillis = Long.MAX_VALUE;
+        List<String> ids = new ArrayList<>();
+        for (Change change : batch.changes()) {
+            ids.add(change.entityId());
+            oldestMillis = Math.min(oldestMillis, change.storedAt().toEpochMilli());
+            if (change.isErasure()) { // The row goes even if the application's code is blocked.
+                loader.forget(change.entityId());
+                addRow(
+                        change.entityId(),
+                        RowCodec.encodeAbsence(change.entityId(), states.versionOf(change.version())));
+            }
+        }
+        enqueue(ids, false, queued.withOffset(batch.offset()), oldestMillis);
+    }
+
+    private void enqueue(List<String> ids, boolean isRetry, FillPosition position, long changedAtMillis) {
+        queued = position;
+        queue.add(ids, isRetry, position, changedAtMillis);
+    }
+
+    private void readNextPage() {
+        if (pass == Pass.SCANNING) {
+            isReadingPage = true;
+            run(() -> host.listIds(name.entityType(), idSource, queued.scanCursor(), IDS_PER_PAGE), this::onIds);
+        } else if (pass == Pass.RETRYING && table.problemCount() == 0) {
+            onFailedEntities(List.of());
+        } else if (pass == Pass.RETRYING) {
+            isReadingPage = true;
+            run(() -> host.store().listProblems(table.id(), lastRetriedId, IDS_PER_PAGE), this::onFailedEntities);
+        }
+    }
+
+    private void onIds(IdPage page) {
+        isReadingPage = false;
+        enqueue(page.ids(), false, queued.withScanCursor(page.next()), Long.MAX_VALUE);
+        if (page.next().isEmpty()) {
+            finishPass(List.of());
+        }
+    }
+
+    private void onFailedEntities(List<Problem> problems) {
+        isReadingPage = false;
+        List<String> ids = problems.stream()
+                .map(problem -> RowCodec.decodeFailure(problem).entityId())
+                .toList();
+        enqueue(ids, true, queued, Long.MAX_VALUE);
+        if (problems.size() < IDS_PER_PAGE) {
+            lastRetriedId = new byte[0];
+            finishPass(List.copyOf(polledVersions.keySet()));
+        } else {
+            lastRetriedId = problems.get(problems.size() - 1).id();
+        }
+    }
+
+    private void finishPass(List<String> lastIds) {
+        pass = Pass.FINISHING;
+        enqueue(lastIds, true, queued.withPassFinished(), Long.MAX_VALUE);
+    }
+
+    private void onPassCommitted() {
+        pass = Pass.NONE;
+        boolean mayImprove = table.problemCount() > 0 && hasUnreadStates && retryCount < RETRIES_BEFORE_READY;
+        if (!queued.isReady() && !mayImprove) {
+            enqueue(List.of(), false, queued.asReady(), Long.MAX_VALUE);
+        }
+    }
+
+    private void scheduleRetriesIfNeeded() {
+        if (pass != Pass.NONE) {
+            return;
+        }
+        if (table.problemCount() == 0 && polledVersions.isEmpty()) {
+            retryCount = 0;
+            return;
+        }
+        pass = Pass.SCHEDULED;
+        after(RETRY_BACKOFF.delay(++retryCount), () -> {
+            pass = Pass.RETRYING;
+            hasUnreadStates = false;
+        });
+    }
+
+    private void startLoads() {
+        long nowNanos = host.platform().nanoTime();
+        for (Load load : queue.start(nowNanos, nowNanos - SLOW_LOAD.toNanos(), MAX_RECENT_LOADS, MAX_RUNNING_LOADS)) {
+            run(() -> loader.load(load.entityId, load.isRetry), result -> onLoaded(load, result));
+        }
+        if (queue.waitingCount() > 0 && !isSlowLoadCheckScheduled) {
+            isSlowLoadCheckScheduled = true;
+            after(SLOW_LOAD, () -> isSlowLoadCheckScheduled = false);
+        }
+    }
+
+    private void onLoaded(Load load, Loaded result) {
+        oldestUnwrittenMillis = Math.min(oldestUnwrittenMillis, queue.finish(load));
+        String id = load.entityId;
+        Row row = result.row();
+        RowLoader.Failure failure = result.failure();
+        if (row != null) {
+            addRow(id, row);
+        }
+        if (failure != null) {
+            hasUnreadStates |= result.isUnread();
+            counters.onFailure(host.platform().nanoTime(), () -> logFailure(id, failure));
+        }
+        Optional<String> reason = Optional.ofNullable(failure).map(RowLoader.Failure::reason);
+        if (!result.isUnread() && !updatePolling(id, result)) {
+            reason = reason.or(() -> Optional.of("The row may be outdated, because more than " + MAX_POLLED_ENTITIES
+                    + " workflows of the type are in large fan-outs"));
+        }
+        unwrittenOutcomes.put(id, reason);
+    }
+
+    /** Returns false if the entity needs to be polled, and there is no room for it. */
+    private boolean updatePolling(String id, Loaded result) {
+        Row row = result.row();
+        if (!result.isPatched() || row == null) {
+            polledVersions.remove(id);
+            return true;
+        }
+        if (polledVersions.size() >= MAX_POLLED_ENTITIES && !polledVersions.containsKey(id)) {
+            return false;
+        }
+        Long previous = polledVersions.put(id, row.version());
+        if ((previous == null || previous != row.version()) && queued.isReady()) {
+            retryCount = 0;
+        }
+        return true;
+    }
+
+    private void logFailure(String id, RowLoader.Failure failure) {
+        String format = "The view [{}] has no current row for {} [{}], and will retry: [{}]";
+        try {
+            LOG.warn(format, name.view(), name.entityType(), id, failure.reason(), failure.cause());
+        } catch (Throwable unprintable) { // Logging the exception calls its methods, which are user code.
+            LOG.warn(format, name.view(), name.entityType(), id, failure.reason());
+        }
+    }
+
+    private void addRow(String id, Row row) {
+        unwrittenRows.merge(id, row, (earlier, later) -> later.version() >= earlier.version() ? later : earlier);
+    }
+
+    private void commitIfNeeded() {
+        loaded = queue.takePassed().orElse(loaded);
+        FillPosition position = loaded;
+        Progress stored = table.progress();
+        Progress progress = position.toProgress(polledVersions.keySet());
+        boolean isOffsetDue = host.platform().nanoTime() - lastCommitNanos >= IDLE_COMMIT_NANOS;
+        Progress compared =
+                isOffsetDue ? progress : new Progress(stored.offset(), progress.scanPosition(), progress.isReady());
+        if (unwrittenRows.isEmpty() && unwrittenOutcomes.isEmpty() && compared.equals(stored)) {
+            if (onPositionStored(position)) {
+                commitIfNeeded();
+            }
+            return;
+        }
+        List<Row> rows = List.copyOf(unwrittenRows.values());
+        List<Problem> problems = new ArrayList<>();
+        List<byte[]> solved = new ArrayList<>();
+        unwrittenOutcomes.forEach((id, reason) -> {
+            if (reason.isPresent()) {
+                problems.add(RowCodec.encodeFailure(id, host.platform().currentTimeMillis(), reason.get()));
+            } else if (table.problemCount() > 0) {
+                solved.add(RowCodec.encodeId(id));
+            }
+        });
+        unwrittenRows.clear();
+        unwrittenOutcomes.clear();
+        oldestCommittingMillis = oldestUnwrittenMillis;
+        oldestUnwrittenMillis = Long.MAX_VALUE;
+        isCommitting = true;
+        run(
+                () -> host.store().commit(table.id(), table.step(), progress, rows, problems, solved),
+                committed -> onCommitted(committed, position, rows.size()));
+    }
+
+    private void onCommitted(Optional<Table> committed, FillPosition position, int rowCount) {
+        boolean wasReady = table.progress().isReady();
+        table = committed.orElseThrow(SupersededException::new);
+        isCommitting = false;
+        oldestCommittingMillis = Long.MAX_VALUE;
+        lastCommitNanos = host.platform().nanoTime();
+        counters.onRowsWritten(rowCount);
+        if (!wasReady && position.isReady()) {
+            LOG.info("Built the view [{}]; the rows of {} entities failed", name.view(), table.problemCount());
+        }
+        onPositionStored(position);
+    }
+
+    /** Returns whether a pass has ended there, which may have added a checkpoint. */
+    private boolean onPositionStored(FillPosition position) {
+        boolean endsPass = position.finishedPasses() > handledPasses;
+        if (endsPass) {
+            handledPasses = position.finishedPasses();
+            onPassCommitted();
+        }
+        scheduleRetriesIfNeeded();
+        return endsPass;
+    }
+
+    private void after(Duration delay, Runnable action) {
+        host.schedule(delay, () -> resume(action));
+    }
+
+    /** Starts an operation, and handles its result on another thread. A failure ends the filler. */
+    private <T> void run(Supplier<CompletableFuture<T>> operation, Consumer<T> onResult) {
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
+                .thenCompose(now -> operation.get())
+                .whenCompleteAsync(
+                        (result, failure) -> {
+                            if (failure == null) {
+                                resume(() -> onResult.accept(result));
+                            } else {
+                                fail(failure);
+                            }
+                        },
+                        host.executor());
+    }
+
+    private synchronized void resume(Runnable action) {
+        if (!ended.isDone()) {
+            try {
+                action.run();
+                advance();
+            } catch (RuntimeException | AssertionError failure) {
+                fail(failure);
+            }
+        }
+    }
+
+    private synchronized void fail(Throwable failure) {
+        ended.completeExceptionally(Failures.unwrap(failure));
+        feed.cancel();
+    }
+
+    /** Another filler has written to the table, or the table has been retired. */
+    static final class SupersededException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        SupersededException() {
+            super("another node has changed the view's table", null, false, false);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package dev.muster.runtime.view;
+
+import java.time.Duration;
+
+/** Counts the work of one view on one node, and limits how often its failures are logged. Thread safe. */
+final class ViewCounters {
+    private static final long LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private long rowsWritten;
+    private long failures;
+    private long lastLogNanos;
+
+    synchronized void onRowsWritten(int count) {
+        rowsWritten += count;
+    }
+
+    synchronized void onFailure(long nowNanos, Runnable log) {
+        if (failures++ == 0 || nowNanos - lastLogNanos >= LOG_INTERVAL_NANOS) {
+            lastLogNanos = nowNanos;
+            log.run();
+        }
+    }
+
+    synchronized long rowsWritten() {
+        return rowsWritten;
+    }
+
+    synchronized long failures() {
+        return failures;
+    }
+}

@@ -1,0 +1,169 @@
+package dev.muster.runtime.view;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.runtime.Node;
+import dev.muster.runtime.View;
+import dev.muster.runtime.ViewPage;
+import dev.muster.runtime.ViewQuery;
+import dev.muster.runtime.ViewStatus;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What views do on a real node, whatever its store. */
+abstract class NodeViewsContract {
+    static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private static final View<String> NICKNAMES =
+            View.ofState("nicknames", Profile.class, String.class, (id, name) -> Optional.of(name));
+    private static final View<SaleRow> SALES = View.ofWorkflow(
+                    "sales",
+                    Sale.class,
+                    SaleRow.class,
+                    (id, plan, status) -> Optional.of(new SaleRow(plan, status.phase())))
+            .index(SaleRow::phase);
+
+    record SaleRow(String buyer, WorkflowStatus.Phase phase) {}
+
+    static final class Profile extends DurableEntity<Profile, String> {
+        record Rename(String name) implements Request<Profile, Void> {}
+
+        record Erase() implements Request<Profile, Void> {}
+
+        Profile() {
+            super("");
+            on(Rename.class, rename -> save(rename.name()).thenDone());
+            on(Erase.class, erase -> forget().thenDone());
+        }
+    }
+
+    static final class Sale extends Workflow<Sale, String> {
+        record Pay() implements Request<Sale, Void> {}
+
+        Sale() {
+            waitFor("payment", Pay.class);
+        }
+    }
+
+    /** Selects the store of this test, which stays the same for all calls. */
+    abstract Node.Builder withStore(Node.Builder builder);
+
+    Node.Builder builder() {
+        EntitySettings patient = EntitySettings.defaults().withAskTimeout(PATIENCE);
+        return withStore(Node.named("views").port(0))
+                .entity(Lot.class, Lot::new, patient)
+                .entity(Profile.class, Profile::new, patient)
+                .entity(Sale.class, Sale::new, patient);
+    }
+
+    @Test
+    void views_build_themselves_and_then_follow_writes_and_erasures() {
+        try (Node node = builder().start()) {
+            IntStream.range(0, 250)
+                    .mapToObj(n -> node.entity(Lot.class, "lot " + n).ask(new Lot.Offer(n % 2 == 0 ? "ann" : "bob", n)))
+                    .toList()
+                    .forEach(NodeViewsContract::get);
+            node.entity(Profile.class, "ann").await(new Profile.Rename("Annie"));
+            node.entity(Sale.class, "s1").await(Workflow.start("bob"));
+        }
+
+        try (Node node = builder().view(Lot.OPEN).view(NICKNAMES).view(SALES).start()) {
+            await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
+            ViewQuery<Lot.State> anns =
+                    node.view(Lot.OPEN).where(Lot.State::seller).is("ann").descending(Lot.State::price);
+            assertThat(pricesOnAllPages(anns))
+                    .isEqualTo(
+                            IntStream.range(0, 125).mapToObj(n -> 248L - 2 * n).toList());
+            assertThat(get(node.view(NICKNAMES).page(5)).values()).containsExactly("Annie");
+            AtomicReference<List<String>> top = new AtomicReference<>();
+            CompletableFuture<Void> watch = anns.watch(2).forEach(page -> top.set(page.ids()));
+
+            node.entity(Lot.class, "lot 248").await(new Lot.Erase());
+            node.entity(Lot.class, "lot 246").await(new Lot.Close());
+            node.entity(Lot.class, "lot 1").await(new Lot.Offer("ann", 1000));
+            node.entity(Profile.class, "ann").await(new Profile.Erase());
+            node.entity(Profile.class, "bob").await(new Profile.Rename("Bobby"));
+            node.entity(Sale.class, "s1").await(new Sale.Pay());
+
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                assertThat(top).hasValue(List.of("lot 1", "lot 244"));
+                assertThat(get(node.view(Lot.OPEN).count())).isEqualTo(248);
+                assertThat(get(node.view(NICKNAMES).page(5)).values()).containsExactly("Bobby");
+                assertThat(get(node.view(SALES)
+                                        .where(SaleRow::phase)
+                                        .is(WorkflowStatus.Phase.DONE)
+                                        .page(5))
+                                .ids())
+                        .containsExactly("s1");
+            });
+            node.entity(Lot.class, "lot 248").await(new Lot.Offer("ann", 2000));
+            assertThat(get(anns.including("lot 248").page(1)).ids()).containsExactly("lot 248");
+            watch.cancel(false);
+        }
+    }
+
+    @Test
+    void a_function_that_throws_or_blocks_delays_no_other_row() {
+        AtomicBoolean isBroken = new AtomicBoolean(true);
+        Semaphore gate = new Semaphore(0);
+        View<Lot.State> view = View.ofEvents("lots", Lot.class, Lot.State.class, (id, lot) -> {
+            if (isBroken.get() && id.equals("throws")) {
+                throw new AssertionError("no such seller");
+            } else if (isBroken.get() && id.startsWith("blocks")) {
+                gate.acquireUninterruptibly();
+            }
+            return Optional.of(lot);
+        });
+        try (Node node = builder().view(view).start()) {
+            await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
+            IntStream.range(0, 40)
+                    .forEach(n -> node.entity(Lot.class, "blocks " + n).await(new Lot.Offer("ann", 1)));
+            node.entity(Lot.class, "throws").await(new Lot.Offer("ann", 1));
+            node.entity(Lot.class, "works").await(new Lot.Offer("ann", 1));
+
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                ViewPage<Lot.State> page = get(node.view(view).page(5));
+                assertThat(page.ids()).containsExactly("works");
+                assertThat(page.failedEntities()).isEqualTo(1);
+            });
+            ViewStatus.Failure failure =
+                    get(node.view(view).status()).failures().get(0);
+            assertThat(failure.entityId()).isEqualTo("throws");
+            assertThat(failure.reason()).contains("no such seller");
+
+            isBroken.set(false);
+            gate.release(1000);
+            await().atMost(PATIENCE).until(() -> get(node.view(view).count()) == 42);
+            assertThat(get(node.view(view).status()).failures()).isEmpty();
+        }
+    }
+
+    private static List<Long> pricesOnAllPages(ViewQuery<Lot.State> query) {
+        List<Long> prices = new ArrayList<>();
+        for (Optional<String> token = Optional.of(""); token.isPresent(); ) {
+            ViewPage<Lot.State> page = get(query.after(token.get()).page(40));
+            page.values().forEach(lot -> prices.add(lot.price()));
+            token = page.next();
+        }
+        return prices;
+    }
+
+    static <T> T get(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+}

@@ -1,0 +1,200 @@
+package dev.muster.sharding.bridge;
+
+import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.storage.PatchedState;
+import dev.muster.sharding.core.storage.StateRebuilder;
+import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.workflow.WorkflowStatuses;
+import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the committed states of one entity type without taking a fence or activating an entity. Reading runs the
+ * application's constructors, upcasts and {@code apply}, which may throw or block. Thread safe.
+ */
+public final class CommittedStates {
+    /** The version of a durable state is its revision, followed by this many bits that count the patches since. */
+    private static final int PATCH_BITS = 20;
+
+    private final EntityTypeContext typeContext;
+    private final TypeProtocol protocol;
+
+    /** Blocking access to a store. */
+    public interface Source {
+        Revision readState(String persistenceId);
+
+        Optional<SelectedSnapshot> readNewestSnapshot(String snapshotId);
+
+        /** See {@link StateRebuilder.EventSource}. The consumer runs on the calling thread. */
+        long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer);
+    }
+
+    /** A record of the durable state store. Its value is null if it was erased or never written. */
+    public record Revision(long number, @Nullable Object value) {}
+
+    /** The state of a workflow that has been started. */
+    public record StartedWorkflow(Object plan, WorkflowStatus status) {}
+
+    /**
+     * The state of an entity.
+     *
+     * @param version rises with every write, also across erasures; 0 if the entity has never stored anything
+     * @param state null if there is none, and a {@link StartedWorkflow} for a workflow
+     * @param isPatched whether it can change through patches, which the store does not report
+     * @param replay lets the next read continue from here; null for a durable state
+     */
+    public record Committed(
+            long version,
+            @Nullable Object state,
+            boolean isPatched,
+            @Nullable Replay replay) {}
+
+    /** An event-sourced entity's state in the making. One thread at a time may use it. */
+    public static final class Replay {
+        private @Nullable StateRebuilder rebuilder;
+        private long bytesRead;
+
+        /** Returns the size of the snapshots and events that were read, as an upper estimate of the state's size. */
+        public long bytesRead() {
+            return bytesRead;
+        }
+    }
+
+    public CommittedStates(EntityTypeContext typeContext) {
+        this.typeContext = typeContext;
+        this.protocol = typeContext.protocol();
+    }
+
+    /** Describes the parts of a release that can give the same stored data another state or status. */
+    public static String describeInterpretation(ProtocolTable table, String typeName) {
+        TypeProtocol protocol = EntityTypeAccess.get().protocolOf(table, typeName);
+        return protocol.isEventSourced()
+                ? "apply " + protocol.snapshotSchema().applyVersion()
+                : "steps " + protocol.steps().stream().sorted().toList();
+    }
+
+    /** Returns an entity id, or throws {@link IllegalArgumentException} if no entity can have it. */
+    public static String requireValidId(String entityId) {
+        return EntityName.requireValidId(entityId);
+    }
+
+    public String typeName() {
+        return protocol.name();
+    }
+
+    public boolean isEventSourced() {
+        return protocol.isEventSourced();
+    }
+
+    /** Returns the version that corresponds to a sequence number or a revision. */
+    public long versionOf(long storedNumber) {
+        return isEventSourced() ? storedNumber : storedNumber << PATCH_BITS;
+    }
+
+    /**
+     * Reads a state.
+     *
+     * @param earlier the replay of an earlier read of this entity, which is used up; or null
+     * @throws IllegalStateException if the stored data is incomplete or cannot be applied
+     */
+    public Committed read(String entityId, Source source, @Nullable Replay earlier) {
+        return isEventSourced() ? rebuild(entityId, source, earlier) : readDurable(entityId, source);
+    }
+
+    private Committed rebuild(String entityId, Source source, @Nullable Replay earlier) {
+        String persistenceId = TypeStorage.persistenceIdOf(typeName(), entityId);
+        Replay replay = earlier == null ? new Replay() : earlier;
+        StateRebuilder.EventSource events = (from, consumer) -> source.replay(persistenceId, from, entry -> {
+            replay.bytesRead += entry.payload() instanceof StoredEvent stored
+                    ? stored.event().cbor().size()
+                    : 0;
+            consumer.accept(entry);
+        });
+        StateRebuilder rebuilder = replay.rebuilder;
+        if (rebuilder == null || !rebuilder.catchUp(events)) {
+            replay.bytesRead = 0;
+            rebuilder = StateRebuilder.replayAll(
+                    typeContext.createStorage(),
+                    entityId,
+                    () -> typeContext.createBehavior(entityId),
+                    snapshotId -> readSnapshot(source, snapshotId, replay),
+                    events);
+            replay.rebuilder = rebuilder;
+        }
+        StateRebuilder.Result result = rebuilder.result();
+        if (result.fault() != null) {
+            throw new IllegalStateException(result.fault());
+        }
+        return new Committed(result.sequenceNr(), rebuilder.hasEvents(events) ? result.state() : null, false, replay);
+    }
+
+    private static Optional<SelectedSnapshot> readSnapshot(Source source, String snapshotId, Replay replay) {
+        Optional<SelectedSnapshot> snapshot = source.readNewestSnapshot(snapshotId);
+        if (snapshot.isPresent() && snapshot.get().snapshot() instanceof StoredState stored) {
+            replay.bytesRead += stored.state().cbor().size();
+        }
+        return snapshot;
+    }
+
+    private Committed readDurable(String entityId, Source source) {
+        DurableRead read = new DurableRead(TypeStorage.persistenceIdOf(typeName(), entityId), source);
+        Object stored = PatchedState.read(read::readRecord, read::replayPatches).orElse(null);
+        long version = versionOf(read.revision) + Math.min(read.patchCount, (1 << PATCH_BITS) - 1);
+        if (stored == null) {
+            return new Committed(version, null, false, null);
+        }
+        if (!(stored instanceof StoredState record)) {
+            throw new IllegalStateException("expected an entity's state in the store, but found a "
+                    + stored.getClass().getName());
+        }
+        Object state = protocol.decodeState(record.state());
+        return new Committed(
+                version, state instanceof WorkflowState<?> workflow ? describe(workflow) : state, read.isPatched, null);
+    }
+
+    private @Nullable StartedWorkflow describe(WorkflowState<?> workflow) {
+        Object plan = workflow.currentPlan();
+        return plan == null
+                ? null
+                : new StartedWorkflow(plan, WorkflowStatuses.statusOf(workflow, protocol.steps()::contains));
+    }
+
+    /** Notes the position that the last attempt to read a durable state has reached. */
+    private static final class DurableRead {
+        private final String persistenceId;
+        private final Source source;
+        long revision;
+        long patchCount;
+        boolean isPatched;
+
+        DurableRead(String persistenceId, Source source) {
+            this.persistenceId = persistenceId;
+            this.source = source;
+        }
+
+        Optional<Object> readRecord() {
+            Revision record = source.readState(persistenceId);
+            revision = record.number();
+            patchCount = 0;
+            isPatched = false;
+            return Optional.ofNullable(record.value());
+        }
+
+        long replayPatches(long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+            long highest = source.replay(PatchedState.logIdOf(persistenceId), fromSequenceNr, consumer);
+            patchCount = highest - fromSequenceNr + 1;
+            isPatched = true;
+            return highest;
+        }
+    }
+}
