@@ -29,8 +29,7 @@ class ManualExamplesTest {
 
     @Test
     void every_example_compiles_or_matches_its_source() throws IOException {
-        List<PageExamples> pages = pages().filter(page -> Files.exists(Checkout.ROOT.resolve(contextFileOf(page))))
-                .map(page -> new PageExamples(
+        List<PageExamples> pages = pages().map(page -> new PageExamples(
                         page,
                         page.replace(".md", "").replace('-', '_').replace('/', '.'),
                         MarkdownPage.read(Path.of(page)).codeBlocks(),
@@ -105,7 +104,18 @@ class ManualExamplesTest {
 
     @Test
     void reports_an_import_of_an_internal_type() {
-        PageExamples page = page("import dev.muster.membership.retry.Backoff;", "");
+        PageExamples page = page("", """
+                ```java
+                import dev.muster.membership.retry.Backoff;
+                ```
+                """);
+
+        assertThat(page.problems()).singleElement().asString().startsWith("page.md:2: ");
+    }
+
+    @Test
+    void reports_a_library_import_that_only_the_context_has() {
+        PageExamples page = page("import java.net.Socket;", "");
 
         assertThat(page.problems()).singleElement().asString().startsWith("context.java:1: ");
     }

@@ -88,7 +88,10 @@ final class PageExamples {
     private void addContext(JavaText context) {
         for (JavaText part : context.parts()) {
             if (part.importedName().isPresent()) {
-                checkImport(part);
+                if (!ApiTypes.ALL.contains(part.importedName().orElseThrow())) {
+                    problems.add(part.file() + ":" + part.line() + ": readers do not see this import, so it may only "
+                            + "choose between types of Muster's API. List a library's type in docs/reference/types.md");
+                }
                 imports.add(part);
             } else {
                 part.typeName().ifPresent(typeNames::add);

@@ -1,5 +1,3 @@
-import javax.net.ssl.SSLContext;
-
 abstract class Context {
     SSLContext sslContext;
     Supplier<String> tokens;

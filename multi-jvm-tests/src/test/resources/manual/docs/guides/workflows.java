@@ -12,5 +12,3 @@ interface Payments {
 class Purchase extends Workflow<Purchase, Purchase.Plan> {
     record Plan(long cents) {}
 }
-
-class ApprovedTransfer extends Workflow<ApprovedTransfer, Transfer.Plan> {}

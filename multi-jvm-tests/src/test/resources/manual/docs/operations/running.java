@@ -1,8 +1,6 @@
-import com.sun.net.httpserver.HttpServer;
-
 abstract class Context {
     Node node;
-    HttpServer server;
+    com.sun.net.httpserver.HttpServer server;
 }
 
 class Cart extends DurableEntity<Cart, String> {
