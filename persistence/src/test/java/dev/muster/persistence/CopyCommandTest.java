@@ -16,6 +16,7 @@ import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;
 import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.SqliteStore;
@@ -23,6 +24,7 @@ import dev.muster.persistence.sqlite.rescue.JournalCommand;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.States;
+import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewRows;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
@@ -35,6 +37,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -130,6 +133,35 @@ class CopyCommandTest {
     void chooseSourceAndTarget() throws IOException {
         file = Files.copy(samples.resolve("journal.db"), data.resolve("journal.db"));
         schema = "copy" + ++schemaCount;
+    }
+
+    @Test
+    void the_copy_of_a_journal_with_views_rejects_their_offsets() {
+        ActorSystem sqlite = PluginFixture.start(SqliteConfig.on(file));
+        Map<IdSource, String> offsets = new EnumMap<>(IdSource.class);
+        try {
+            for (IdSource source : IdSource.values()) {
+                offsets.put(
+                        source,
+                        SqliteStore.of(sqlite).changeLog().begin("Cart", source).join());
+            }
+            new StoreWriter(SqliteStore.of(sqlite), "Cart|followed").write(1);
+        } finally {
+            PluginFixture.stop(sqlite);
+        }
+
+        copy();
+
+        ActorSystem postgresql = PluginFixture.start(TestPostgresql.on(url)
+                .withValue(PostgresqlSettings.ROOT + ".schema", ConfigValueFactory.fromAnyRef(schema)));
+        try {
+            ChangeLog changes = PostgresqlStore.of(postgresql).changeLog();
+            offsets.forEach((source, offset) -> assertThatThrownBy(() -> StoreWriter.await(
+                            changes.follow("Cart", source, offset).next()))
+                    .hasCauseInstanceOf(ChangeLog.InvalidOffsetException.class));
+        } finally {
+            PluginFixture.stop(postgresql);
+        }
     }
 
     @Test

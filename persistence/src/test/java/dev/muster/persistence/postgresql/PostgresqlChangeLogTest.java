@@ -11,7 +11,9 @@ import dev.muster.persistence.ChangeLogContract;
 import dev.muster.persistence.PluginFixture;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.store.DatabaseStore;
+import dev.muster.persistence.view.ChangeLog;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,13 +46,34 @@ class PostgresqlChangeLogTest extends ChangeLogContract {
 
     @Test
     void begin_waits_for_a_write_that_has_missed_the_registration() {
+        assertBeginWaitsForWriter(log);
+    }
+
+    @Test
+    void begin_also_waits_if_the_role_may_not_read_pg_locks() {
+        write(IdSource.STATES, id("first"));
+        String role = "restricted_" + type.toLowerCase(Locale.ROOT);
+        try (SqlClient client = new SqlClient(url)) {
+            client.run("CREATE ROLE " + role + "; GRANT USAGE ON SCHEMA muster TO " + role
+                    + "; GRANT ALL ON ALL TABLES IN SCHEMA muster TO " + role
+                    + "; REVOKE SELECT ON pg_locks FROM PUBLIC");
+        }
+        ActorSystem restricted = PluginFixture.start(TestPostgresql.on(url + "&options=-c%20role%3D" + role));
+        try {
+            assertBeginWaitsForWriter(storeOf(restricted).changeLog());
+        } finally {
+            PluginFixture.stop(restricted);
+        }
+    }
+
+    private void assertBeginWaitsForWriter(ChangeLog changes) {
         write(IdSource.STATES, id("a"));
         try (SqlClient writer = new SqlClient(url);
                 SqlClient observer = new SqlClient(url)) {
             writer.run("BEGIN");
             writer.run("UPDATE muster.state SET revision = 2 WHERE id = '" + id("a") + "'");
 
-            CompletableFuture<String> begun = log.begin(type, IdSource.STATES);
+            CompletableFuture<String> begun = changes.begin(type, IdSource.STATES);
             Awaitility.await()
                     .atMost(Duration.ofSeconds(20))
                     .until(() -> observer.number("SELECT count(*) FROM muster.state_log" + whereType()) > 0);
