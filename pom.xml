@@ -572,6 +572,7 @@
               dev.muster.persistence.reading,
               dev.muster.persistence.sqlite.rescue,
               dev.muster.persistence.store,
+              dev.muster.persistence.view,
               dev.muster.runtime.admin,
               dev.muster.runtime.http,
               dev.muster.runtime.config,
