@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Measures how long a cluster of two, three or five nodes takes, after each kind of outage, until every remaining node
- * gets replies from all entities again. It prints the rows of the table in docs/reference/benchmarks.md, each prefixed
+ * gets replies from all entities again. It prints the rows of the table in tools/benchmarks/results.md, each prefixed
  * with {@code outage}.
  */
 @Tag("chaos")

@@ -148,7 +148,7 @@ public final class Bench {
             if (name.equals("report")) {
                 BenchOptions options = BenchOptions.parse(args.subList(1, args.size()));
                 ReportWriter.write(
-                        resultsDirectory(options), Path.of(System.getProperty("muster.bench.page", "benchmarks.md")));
+                        resultsDirectory(options), Path.of(System.getProperty("muster.bench.page", "results.md")));
             } else if (chosen.isEmpty()) {
                 System.err.print(usage());
                 System.exit(args.isEmpty() ? 0 : 2);
@@ -235,9 +235,8 @@ public final class Bench {
         StringBuilder usage = new StringBuilder("usage: muster bench CASE [--quick] [OPTIONS]\n\n");
         CASES.forEach(known -> usage.append(usageRow(known.name(), known.description())));
         return usage.append(usageRow("all", "runs every case; add --quick to check only that they work"))
-                .append(usageRow(
-                        "report", "writes the saved results to docs/reference/benchmark-results.md, with charts"))
-                .append("\nThe options are in docs/internals/benchmark-method.md.\n")
+                .append(usageRow("report", "writes the saved results to tools/benchmarks/results.md, with charts"))
+                .append("\nThe options are in tools/benchmarks/README.md.\n")
                 .toString();
     }
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Writes the results of all saved runs into a Markdown page, below its introduction, and writes one SVG chart per case
- * next to the page.
+ * to the directory {@code charts} next to the page.
  */
 public final class ReportWriter {
     /** Everything below this line of the page is regenerated. */
@@ -44,7 +44,7 @@ public final class ReportWriter {
             throw new IllegalArgumentException(
                     "[" + page + "] does not contain the marker line [" + GENERATED_MARKER + "]");
         }
-        Path charts = page.resolveSibling("benchmarks");
+        Path charts = page.resolveSibling("charts");
         Files.createDirectories(charts);
         StringBuilder figures = new StringBuilder(text.substring(0, end))
                 .append(GENERATED_MARKER)
@@ -54,7 +54,7 @@ public final class ReportWriter {
         for (ReportSection section : buildSections(runs)) {
             String chart = section.caseName() + ".svg";
             Files.writeString(charts.resolve(chart), renderChart(section));
-            cases.put(section.caseName(), section.toMarkdown(machine, "benchmarks/" + chart));
+            cases.put(section.caseName(), section.toMarkdown(machine, "charts/" + chart));
         }
         cases.values().forEach(section -> figures.append('\n').append(section));
         Files.writeString(page, figures);

@@ -26,7 +26,7 @@ class ReportWriterTest {
 
     @BeforeEach
     void writePage() throws IOException {
-        page = folder.resolve("benchmarks.md");
+        page = folder.resolve("results.md");
         results = folder.resolve("results");
         Files.writeString(page, "# Benchmarks\n\nBy hand.\n\n" + ReportWriter.GENERATED_MARKER + "\n\nold figures\n");
     }
@@ -43,7 +43,7 @@ class ReportWriterTest {
 
         ReportWriter.write(results, page);
 
-        assertThat(Files.readString(folder.resolve("benchmarks/overload.svg")))
+        assertThat(Files.readString(folder.resolve("charts/overload.svg")))
                 .contains(">1 entity: useful replies/s<", ">10 x capacity<", "points=\"60,160 240,70 420,250\"");
     }
 
@@ -73,7 +73,7 @@ class ReportWriterTest {
                 |---|---|---|---|
                 | ring | thousand/s | 1 | 1 (1.00) |
 
-                ![balance](benchmarks/balance.svg)
+                ![balance](charts/balance.svg)
 
                 `./muster bench balance`, 2026-12-18T16:00:03Z
                 - quiet
@@ -86,7 +86,7 @@ class ReportWriterTest {
                 |---|---|---|---|
                 | tell | thousand/s | 600 | 200 (3.00) |
 
-                ![local](benchmarks/local.svg)
+                ![local](charts/local.svg)
 
                 `./muster bench local --modes tell`, 2026-12-18T16:00:02Z
                 - quiet
@@ -139,7 +139,7 @@ class ReportWriterTest {
 
         Document chart = DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
-                .parse(folder.resolve("benchmarks").resolve("local.svg").toFile());
+                .parse(folder.resolve("charts").resolve("local.svg").toFile());
         assertThat(chart.getElementsByTagName("text").item(0).getTextContent()).isEqualTo("a < b & c: thousand/s");
         assertThat(width(chart, 1)).isEqualTo("300.0");
         assertThat(width(chart, 2)).isEqualTo("100.0");
