@@ -8,6 +8,7 @@ import java.io.NotSerializableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
@@ -24,6 +25,7 @@ import org.apache.pekko.persistence.JournalProtocol.WriteMessages;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.journal.Tagged;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -269,6 +271,23 @@ public abstract class JournalContract {
         assertThat(replay(6, 6, 1, 6))
                 .singleElement()
                 .satisfies(event -> assertThat(event.metadata().get()).isEqualTo("metadata"));
+    }
+
+    @Test
+    void stores_tagged_events_and_warns_once_per_class_that_their_tags_are_dropped() {
+        List<AtomicWrite> writes = List.of(
+                atomic(event(6, new Tagged("a-6", Set.of("audit")))),
+                atomic(event(7, new Tagged("a-7", Set.of("audit")))),
+                atomic(event(8, new Tagged(8L, Set.of("audit")))),
+                atomic(event(9, new Tagged(9, Set.<String>of()))));
+
+        List<String> warnings = TagWarnings.during(() -> write(writes, 4));
+
+        assertThat(replay(6, ALL, ALL, 9)).map(PersistentRepr::payload).containsExactly("a-6", "a-7", 8L, 9);
+        assertThat(warnings)
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("[java.lang.String]", id, "without its tags"),
+                        second -> assertThat(second).contains("[java.lang.Long]"));
     }
 
     private PersistentRepr event(long sequenceNr, Object payload) {

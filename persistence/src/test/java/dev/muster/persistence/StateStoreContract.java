@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import java.io.NotSerializableException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -71,6 +72,18 @@ public abstract class StateStoreContract {
         write(store, 2, "two");
 
         assertThat(read(store)).isEqualTo(stored("two", 2));
+    }
+
+    @Test
+    void a_tagged_state_is_stored_with_one_warning_that_its_tag_is_dropped() {
+        List<String> warnings = TagWarnings.during(() -> {
+            write(store, 1, "untagged");
+            store.upsertObject(id, 2, 2L, "audit").toCompletableFuture().join();
+            store.upsertObject(id, 3, 3L, "audit").toCompletableFuture().join();
+        });
+
+        assertThat(read(store)).isEqualTo(stored(3L, 3));
+        assertThat(warnings).singleElement().asString().contains("[java.lang.Long]", id, "without its tags");
     }
 
     @Test

@@ -26,12 +26,13 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>Recovery acquires the fence of the persistence id, and a write succeeds only while that fence is held. The events
  * that an actor submits together are stored atomically, except that a write whose events cannot be serialized is
- * rejected individually. Tags are dropped, because queries by tag are not supported.
+ * rejected individually. Tags are {@linkplain DroppedTags dropped with a warning}.
  *
  * <p>Deleting events up to a sequence number above the highest stored one makes the id continue from that number.
  */
 public abstract class JournalPlugin extends AsyncWriteJournal {
     private final Executor dispatcher = context().dispatcher();
+    private final DroppedTags droppedTags = new DroppedTags();
     private final WriterRegistry writers;
 
     protected JournalPlugin(Function<ActorSystem, Store> storeOf) {
@@ -115,10 +116,19 @@ public abstract class JournalPlugin extends AsyncWriteJournal {
     }
 
     /** Classic persistent actors leave the timestamp to the journal. */
-    private static JournalEntry toEntry(PersistentRepr event) {
-        PersistentRepr untagged =
-                event.payload() instanceof Tagged tagged ? event.withPayload(tagged.payload()) : event;
+    private JournalEntry toEntry(PersistentRepr event) {
+        PersistentRepr untagged = dropTags(event);
         return PekkoValues.toEntry(
                 event.timestamp() == 0 ? untagged.withTimestamp(System.currentTimeMillis()) : untagged);
+    }
+
+    private PersistentRepr dropTags(PersistentRepr event) {
+        if (!(event.payload() instanceof Tagged tagged)) {
+            return event;
+        }
+        if (!tagged.tags().isEmpty()) {
+            droppedTags.report(event.persistenceId(), tagged.payload());
+        }
+        return event.withPayload(tagged.payload());
     }
 }

@@ -16,11 +16,12 @@ import scala.concurrent.Future;
  * <p>Reading a state acquires the fence of its persistence id, as recovery from a journal does, and locks out the
  * previous writer. Only the entity itself may therefore read through this plugin. It must write with the same
  * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. Tags are
- * dropped, because the stores do not support queries by tag.
+ * {@linkplain DroppedTags dropped with a warning}.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final Store store;
     private final HeldStateFences heldFences = new HeldStateFences();
+    private final DroppedTags droppedTags = new DroppedTags();
 
     protected StateStorePlugin(Store store) {
         this.store = store;
@@ -54,11 +55,16 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
     }
 
     /** Fails for a null state, which the store would take for a deletion. */
-    private CompletableFuture<Done> upsert(String persistenceId, long revision, @Nullable Object state) {
-        return state == null
-                ? CompletableFuture.failedFuture(
-                        new IllegalArgumentException("the state of [" + persistenceId + "] must not be null"))
-                : write(persistenceId, revision, state);
+    private CompletableFuture<Done> upsert(
+            String persistenceId, long revision, @Nullable Object state, @Nullable String tag) {
+        if (state == null) {
+            return CompletableFuture.failedFuture(
+                    new IllegalArgumentException("the state of [" + persistenceId + "] must not be null"));
+        }
+        if (tag != null && !tag.isEmpty()) {
+            droppedTags.report(persistenceId, state);
+        }
+        return write(persistenceId, revision, state);
     }
 
     /** Deletes the state regardless of its stored revision. */
@@ -74,7 +80,7 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
 
         @Override
         public CompletionStage<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
-            return upsert(persistenceId, revision, value);
+            return upsert(persistenceId, revision, value, tag);
         }
 
         @Override
@@ -99,7 +105,7 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
 
         @Override
         public Future<Done> upsertObject(String persistenceId, long revision, Object value, String tag) {
-            return PluginFutures.toScala(upsert(persistenceId, revision, value));
+            return PluginFutures.toScala(upsert(persistenceId, revision, value, tag));
         }
 
         @Override
