@@ -186,7 +186,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> onTick() {
-        if (setup.extension().hasUnleasedActors()) {
+        if (setup.settings().isLeaseEnforced() && setup.extension().hasUnleasedActors()) {
             downing.onUnleasedActorsStarted();
         }
         setup.extension().setHasClusterRecord(downing.hasClusterRecord());

@@ -6,6 +6,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
+import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;
@@ -37,6 +38,7 @@ public final class DowningExtension implements Extension {
     private final Executor callbackExecutor;
 
     private final NodeFileLocks fileLocks;
+    private final ShardRegions regions;
     private final boolean isLeaseRequired;
     private volatile long leaseExpiryNanos = System.nanoTime();
     private volatile long removedLeaseExpiryNanos = leaseExpiryNanos;
@@ -56,6 +58,7 @@ public final class DowningExtension implements Extension {
         this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
         Config config = system.settings().config();
         this.fileLocks = NodeFileLocks.of(config);
+        this.regions = ShardRegions.of(system);
         this.isLeaseRequired =
                 MusterDowning.isConfiguredProvider(config) && !config.getBoolean(DowningConfig.DRY_RUN_KEY);
         if (!isLeaseRequired) {
@@ -189,7 +192,7 @@ public final class DowningExtension implements Extension {
     }
 
     boolean hasUnleasedActors() {
-        return hasUnleasedActors;
+        return hasUnleasedActors || regions.hasUnleasedRegion();
     }
 
     void setLockExpiry(long expiryNanos) {

@@ -11,7 +11,8 @@ import org.apache.pekko.actor.ActorSystem;
  * <p>Muster's entities check the node lease and need no margin. An application's own singletons and sharded actors on
  * the same actor system do not check it. They get two precautions: their node stops after a fixed time without a lease,
  * and the margin outlasts that time. Pekko's singleton manager reads the margin when it starts, also as part of a shard
- * region, so reading it is what enables the first precaution. Thread safe.
+ * region, so reading it is what enables the first precaution. {@link dev.muster.membership.downing.ShardRegions} covers
+ * regions without such a manager. Thread safe.
  */
 final class RemovalMargin {
     private static final String PROTECT_KEY = DowningConfig.ROOT + ".protect-pekko-actors";

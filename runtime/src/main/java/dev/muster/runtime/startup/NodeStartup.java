@@ -8,6 +8,7 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.StoreFault;
@@ -72,6 +73,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -244,6 +246,7 @@ public final class NodeStartup {
                 new SharedJournalVerifier(store, plan.store().description().sharingAdvice()),
                 plan.types().onlyCalls());
         NodeLease lease = NodeLease.of(system);
+        ShardRegions.of(system).watch(ClusterSharding.get(system)::getShardTypeNames);
 
         // Membership and replication stop with the actor system, because updates must still reach the other
         // members while the node leaves.

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.downing.ShardRegions;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
@@ -41,6 +42,7 @@ final class PekkoSharding {
         ClusterShardingSettings pekkoSettings = ClusterShardingSettings.create(shardingConfig(baseConfig, remember));
         ConsistentHashAllocation allocation = new ConsistentHashAllocation(
                 system, settings, typeName, node.balancing(), node.createHandOffCoordinator(typeName)::prepare);
+        ShardRegions.of(system).addLeaseChecked(typeName);
         Supplier<ActorRef> region = () -> ClusterSharding.get(system)
                 .start(
                         typeName,
