@@ -612,6 +612,7 @@
               dev.muster.sharding.foundation.subscription,
               dev.muster.sharding.foundation.threads,
               dev.muster.sharding.foundation.watch,
+              dev.muster.sharding.limit,
               dev.muster.sharding.spi,
               dev.muster.sharding.testkit,
               dev.muster.sharding.testkit.simulation,

@@ -40,16 +40,17 @@ class ShardingLayersTest {
             core.behavior:           foundation.* spi core.delivery
             core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
             core.entity:             foundation.* core.behavior core.delivery core.journal core.lifecycle core.storage
+            limit:                   foundation.* core.behavior
             workflow.saga:           spi core.behavior
-            workflow:                foundation.* spi core.behavior core.delivery core.entity workflow.saga
+            workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga
             cluster.transport:       foundation.*
             cluster.release:         foundation.* core.journal core.storage workflow
             cluster.placement:       foundation.* cluster.release
             cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
             cluster.routing:         spi.WorkflowStart
-            bridge:                  foundation.* spi core.* workflow.* cluster.*
-            bridge.startup:          foundation.* core.* workflow.* cluster.* bridge
-            testkit.simulation:      foundation.* core.* workflow.* cluster.routing bridge
+            bridge:                  foundation.* spi core.* limit workflow.* cluster.*
+            bridge.startup:          foundation.* core.* limit workflow.* cluster.* bridge
+            testkit.simulation:      foundation.* core.* limit workflow.* cluster.routing bridge
             testkit:                 foundation.* spi core.* workflow testkit.simulation
             """);
 
@@ -71,6 +72,7 @@ class ShardingLayersTest {
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            testkit.simulation
+            runtime.node:           limit.RateLimitStats
             runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
             runtime.view:           testkit.simulation

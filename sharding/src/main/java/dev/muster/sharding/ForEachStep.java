@@ -115,6 +115,26 @@ public final class ForEachStep<P, I, R> {
     }
 
     /**
+     * Makes the call of each item wait for its turn under a rate limit. See {@link WorkflowStep#limit}.
+     *
+     * @return this step
+     */
+    public ForEachStep<P, I, R> limit(RateLimit limit) {
+        step.limit(limit);
+        return this;
+    }
+
+    /**
+     * Makes the compensation of each item wait for its turn under a rate limit. See {@link WorkflowStep#limitUndo}.
+     *
+     * @return this step
+     */
+    public ForEachStep<P, I, R> limitUndo(RateLimit limit) {
+        step.limitUndo(limit);
+        return this;
+    }
+
+    /**
      * Declares a failure that proves that an item's call had no effect. See {@link WorkflowStep#noEffectOn}.
      *
      * @return this step

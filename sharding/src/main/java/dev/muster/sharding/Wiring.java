@@ -39,6 +39,11 @@ final class Wiring {
             public WorkflowDefinition<?> definitionOf(Workflow<?, ?> workflow) {
                 return (WorkflowDefinition<?>) workflow.definition();
             }
+
+            @Override
+            public Request<?, ?> createLimitWakeup(String tag) {
+                return new Workflow.Returned<>(tag, 0, "", false);
+            }
         });
     }
 

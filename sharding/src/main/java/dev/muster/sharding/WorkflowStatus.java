@@ -11,7 +11,7 @@ import java.time.Instant;
  *     end
  * @param since when the workflow reached that step, or when it finished
  * @param reason the last failure at this step, or else the reason why the workflow was aborted; empty if nothing has
- *     failed
+ *     failed. While a call waits for a rate limit, the text names that limit first
  */
 @Wire("Workflow.Status")
 public record WorkflowStatus(Phase phase, String step, Instant since, String reason) {
@@ -22,7 +22,7 @@ public record WorkflowStatus(Phase phase, String step, Instant since, String rea
         NEW,
         /** The workflow is executing a step. */
         RUNNING,
-        /** The workflow is waiting for a pause to end or for a signal. */
+        /** The workflow is waiting for a pause to end, for a signal, or for its turn under a {@link RateLimit}. */
         WAITING,
         /**
          * The workflow has been aborted. It is compensating its completed steps, or is first waiting for the outcome of

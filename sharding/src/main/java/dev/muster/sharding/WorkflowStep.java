@@ -228,6 +228,45 @@ public final class WorkflowStep<P, R> {
     }
 
     /**
+     * Makes every attempt at the step's {@linkplain Workflow#call call} wait for its turn under a rate limit. By
+     * default a step has none. Its compensation has its own; see {@link #limitUndo}.
+     *
+     * <pre>{@code
+     * step("charge", plan -> call(key -> provider.charge(key, plan))).limit(RateLimit.perSecond("provider", 5));
+     * }</pre>
+     *
+     * <p>Calls get their turns roughly in the order in which their workflows reached their steps. Waiting holds no
+     * thread, uses no attempt and does not count toward an attempt's timeout, but it does count toward
+     * {@link #within}. A step function that returns {@code ask} or {@code child} makes a limited step stuck.
+     *
+     * @return this step
+     * @throws IllegalStateException if the step has a limit already
+     */
+    public WorkflowStep<P, R> limit(RateLimit limit) {
+        return setLimit("limit", limit, false);
+    }
+
+    /**
+     * Like {@link #limit}, for the call of the step's {@linkplain #undo compensation}. Pass the step's own limit if
+     * both calls count toward the same quota.
+     *
+     * @return this step
+     * @throws IllegalStateException if the compensation has a limit already
+     */
+    public WorkflowStep<P, R> limitUndo(RateLimit limit) {
+        return setLimit("limitUndo", limit, true);
+    }
+
+    private WorkflowStep<P, R> setLimit(String method, RateLimit limit, boolean isForCompensation) {
+        Objects.requireNonNull(limit, () -> "the argument of " + method + "(...) must not be null");
+        if (!definition.setLimit(limit, isForCompensation)) {
+            throw new IllegalStateException(
+                    "the step [" + name + "] has " + method + "(...) twice, but a call can have only one rate limit");
+        }
+        return this;
+    }
+
+    /**
      * Sets a deadline for the step. By default a step has none. If the step has not completed in time, the workflow is
      * aborted. If its message or call may have taken effect, the compensation starts only when the outcome is known.
      *

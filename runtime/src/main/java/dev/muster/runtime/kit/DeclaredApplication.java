@@ -13,6 +13,7 @@ import dev.muster.runtime.view.TableName;
 import dev.muster.runtime.view.ViewDefinition;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
 public final class DeclaredApplication implements SimulatedApplication {
     private final NodeDeclarations declarations;
+    private final List<EntityType<?>> declaredTypes;
     private final Config config;
     private final Map<String, Set<String>> queriesByType;
     private final SimulatedConsumers consumers;
@@ -48,6 +50,7 @@ public final class DeclaredApplication implements SimulatedApplication {
                             + " is registered with calls(...), but the kit simulates the whole cluster from one builder, so no node would host it; register it with entity(...)");
         }
         this.declarations = declarations;
+        this.declaredTypes = RateLimitSetup.withLimiter(declarations.entityTypes());
         this.queriesByType = ApiDefinition.findQueries(declarations.apis());
         this.consumers = new SimulatedConsumers(declarations.consumers());
         try {
@@ -70,7 +73,7 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public List<EntityType<?>> entityTypes(SimulatedNode node) {
-        List<EntityType<?>> types = new ArrayList<>(declarations.entityTypes());
+        List<EntityType<?>> types = new ArrayList<>(declaredTypes);
         types.addAll(consumers.entityTypes(node));
         if (declarations.hasCoordination()) {
             SimulatedCoordination coordination = new SimulatedCoordination(node);

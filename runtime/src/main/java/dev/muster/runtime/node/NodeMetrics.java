@@ -21,6 +21,7 @@ import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
 import dev.muster.sharding.cluster.placement.ShardMoveStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
+import dev.muster.sharding.limit.RateLimitStats;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.nio.file.Files;
@@ -78,6 +79,7 @@ public final class NodeMetrics {
                 "Workflows on this node that keep retrying and may need an operator.",
                 "type",
                 node.sharding().stuckWorkflows());
+        addRateLimitMetrics(RateLimitStats.of(node.system()));
         add(
                 "muster_consumer_lag_seconds",
                 "How long the oldest unhandled event of a consumer on this node has been waiting.",
@@ -225,6 +227,34 @@ public final class NodeMetrics {
                 "Requests rejected because their payload could not be decoded.",
                 counters.unserializableMessages());
         addDeliveryMetrics(counters.deliveries());
+    }
+
+    private void addRateLimitMetrics(RateLimitStats stats) {
+        add(
+                "muster_rate_limit_waiting",
+                "Calls in the queue of a rate limit that this node owns.",
+                "limit",
+                stats.waiting());
+        add(
+                "muster_rate_limit_calls_total",
+                "Attempts that this node has started under a rate limit.",
+                "limit",
+                stats.calls());
+        add(
+                "muster_rate_limit_pauses_total",
+                "Pauses that a service has asked this node for.",
+                "limit",
+                stats.pauses());
+        add(
+                "muster_rate_limit_expired_permits_total",
+                "Permits that this node could not use in time.",
+                "limit",
+                stats.expiredPermits());
+        add(
+                "muster_rate_limit_failed_requests_total",
+                "Requests for a permit that got no answer.",
+                "limit",
+                stats.failedRequests());
     }
 
     private void addOverloadMetrics(OverloadCounts counts) {

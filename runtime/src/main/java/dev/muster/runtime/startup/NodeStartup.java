@@ -46,6 +46,7 @@ import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.ReleaseAdmission;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.bridge.startup.StoreEventHistory;
@@ -117,7 +118,7 @@ public final class NodeStartup {
 
         /** Returns the declared entity types and those that implement consumers and coordination. */
         RegisteredTypes entityTypes() {
-            List<EntityType<?>> all = new ArrayList<>(declarations.entityTypes());
+            List<EntityType<?>> all = new ArrayList<>(RateLimitSetup.withLimiter(declarations.entityTypes()));
             all.addAll(consumers.entityTypes());
             if (coordination != null) {
                 all.addAll(coordination.entityTypes());

@@ -2,6 +2,7 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -29,4 +30,7 @@ public abstract class EntityTypeAccess {
     public abstract EntityBehavior newBehavior(EntityType<?> type);
 
     public abstract WorkflowDefinition<?> definitionOf(Workflow<?, ?> workflow);
+
+    /** Creates the request that makes a step or branch of any workflow ask its rate limit again. */
+    public abstract Request<?, ?> createLimitWakeup(String tag);
 }

@@ -2,6 +2,7 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.cluster.release.RolloutCheck;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -10,6 +11,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import dev.muster.sharding.workflow.WorkflowType;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +23,11 @@ public final class TypeProtocols {
 
     /** See {@link ProtocolTable#of}. */
     public TypeProtocols(List<EntityType<?>> entityTypes) {
+        Map<String, RateLimit> limits = new HashMap<>();
         for (EntityType<?> type : entityTypes) {
             EntityBehavior probe = instantiate(type);
-            TypeProtocol protocol =
-                    new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type));
+            TypeProtocol protocol = new TypeProtocol(
+                    type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
             if (types.putIfAbsent(protocol.name(), protocol) != null) {
                 throw new IllegalArgumentException(
                         "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
@@ -69,7 +72,7 @@ public final class TypeProtocols {
         return RolloutCheck.findRollbackProblems(baseline, types.values());
     }
 
-    private static @Nullable ProcessType processOf(EntityType<?> type) {
+    private static @Nullable ProcessType processOf(EntityType<?> type, Map<String, RateLimit> limits) {
         if (!Workflow.class.isAssignableFrom(type.type())) {
             return null;
         }
@@ -79,6 +82,15 @@ public final class TypeProtocols {
             definition.validate();
         } catch (IllegalStateException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+        for (RateLimit limit : definition.limits()) {
+            RateLimit first = limits.computeIfAbsent(limit.name(), name -> limit);
+            if (!first.equals(limit)) {
+                throw new IllegalArgumentException("the rate limit [" + limit.name() + "] is declared with "
+                        + first.calls() + " calls in " + first.period() + ", and in "
+                        + type.type().getSimpleName() + " with " + limit.calls() + " calls in " + limit.period()
+                        + "; declare it once, as a constant, or use two names");
+            }
         }
         definition.warnAboutDefaults();
         return new WorkflowType(type.type(), definition.stepNames());

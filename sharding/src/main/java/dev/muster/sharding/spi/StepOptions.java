@@ -1,5 +1,6 @@
 package dev.muster.sharding.spi;
 
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.UndoContext;
 import java.time.Duration;
 import java.util.Collection;
@@ -23,6 +24,9 @@ public interface StepOptions<P, R> {
     void setCondition(Predicate<? super P> condition);
 
     void setRetry(int maxAttempts, Duration firstBackoff);
+
+    /** Sets the rate limit of the step's call, or of its compensation. Returns false if that has one already. */
+    boolean setLimit(RateLimit limit, boolean isForCompensation);
 
     void addNoEffectType(Class<? extends Throwable> type);
 

@@ -200,7 +200,8 @@ final class FanOut<P> {
         for (BranchRun<P> branch : active) {
             SagaProgress progress = branch.progress();
             failures += progress.failures();
-            if (!isStuck && !progress.trouble().isEmpty()) {
+            boolean onlyWaits = progress.waitsForLimit() && progress.failures() == 0;
+            if (!isStuck && !progress.trouble().isEmpty() && (!onlyWaits || lastFailure.isEmpty())) {
                 isStuck = progress.isStuck();
                 lastFailure = describe(branch, progress.trouble());
             }

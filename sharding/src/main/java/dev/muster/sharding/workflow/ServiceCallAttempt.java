@@ -2,13 +2,16 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.SagaProgress;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +35,9 @@ public final class ServiceCallAttempt {
     private final String idempotencyKey;
     private final SagaProgress progress;
     private final Target target;
+    /** Null if the call has no rate limit. */
+    private final @Nullable Permit permit;
+
     private final Supplier<StepResults> results;
     private final Runnable onLateResult;
     private final WorkflowEnvironment environment;
@@ -43,6 +49,8 @@ public final class ServiceCallAttempt {
     private final CompletableFuture<Boolean> success = new CompletableFuture<>();
     private volatile Runnable interrupt = () -> {};
     private volatile boolean hadNoEffect;
+    private volatile boolean hasMissedPermit;
+    private volatile Duration requestedDelay = Duration.ZERO;
 
     /**
      * The step or branch that makes the call.
@@ -56,6 +64,7 @@ public final class ServiceCallAttempt {
             WorkflowEnvironment environment,
             EntityName workflow,
             Target target,
+            @Nullable Permit permit,
             PipeSink pipe,
             Supplier<StepResults> results,
             Runnable onLateResult) {
@@ -65,12 +74,17 @@ public final class ServiceCallAttempt {
         this.idempotencyKey = target.idempotencyKey();
         this.progress = target.progress();
         this.target = target;
+        this.permit = permit;
         this.pipe = new AtomicReference<>(pipe);
         this.results = results;
         this.onLateResult = onLateResult;
     }
 
     public void call(Function<String, ? extends CompletionStage<?>> service) {
+        if (!mayStart()) {
+            reportMissedPermit();
+            return;
+        }
         try {
             Objects.requireNonNull(
                             service.apply(idempotencyKey),
@@ -78,6 +92,25 @@ public final class ServiceCallAttempt {
                     .whenComplete(this::onServiceResponded);
         } catch (Throwable thrown) { // Catch errors too, so that user code can never make the workflow's entity fail.
             onCallCompleted(null, thrown);
+        }
+        onStarted();
+    }
+
+    private boolean mayStart() {
+        hasMissedPermit = permit != null && !permit.tryUse();
+        return !hasMissedPermit;
+    }
+
+    private void onStarted() {
+        if (permit != null) {
+            permit.onCallStarted();
+        }
+    }
+
+    private void reportMissedPermit() {
+        Consumer<Supplier<Object>> openPipe = pipe.getAndSet(null);
+        if (openPipe != null) {
+            openPipe.accept(() -> host.createCallCompletedRequest(target.tag(), progress.failures(), "", false));
         }
     }
 
@@ -92,9 +125,19 @@ public final class ServiceCallAttempt {
                         throw new CancellationException(
                                 "the workflow stopped while its blocking call was still waiting for a thread");
                     }
+                    if (!mayStart()) {
+                        throw new CancellationException("the permit expired while the call was waiting for a thread");
+                    }
+                    onStarted();
                     return service.call(idempotencyKey);
                 },
-                this::onServiceResponded);
+                (value, failure) -> {
+                    if (hasMissedPermit) {
+                        reportMissedPermit();
+                    } else {
+                        onServiceResponded(value, failure);
+                    }
+                });
     }
 
     /**
@@ -122,8 +165,26 @@ public final class ServiceCallAttempt {
         return hadNoEffect;
     }
 
+    /** Returns whether the service was not called, because the permit had expired. */
+    boolean hasMissedPermit() {
+        return hasMissedPermit;
+    }
+
+    Duration requestedDelay() {
+        return requestedDelay;
+    }
+
     private void onCallCompleted(@Nullable Object value, @Nullable Throwable failure) {
         Throwable cause = failure == null ? null : PipeCalls.unwrapCause(failure);
+        if (cause instanceof RetryAfter retryAfter) {
+            requestedDelay = retryAfter.delay();
+            if (permit != null) {
+                permit.pauseLimit(retryAfter.delay());
+            }
+        }
+        if (permit != null) {
+            permit.onCallEnded();
+        }
         boolean isRejected = cause instanceof RequestRejected;
         String reason = cause == null
                 ? ""

@@ -2,8 +2,14 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.limit.Permit;
+import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.limit.Waiter;
+import dev.muster.sharding.workflow.saga.SagaPhase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -11,6 +17,8 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -21,8 +29,11 @@ final class ServiceCalls {
     private final WorkflowContext<?> context;
     private final Map<String, ServiceCallAttempt> attempts = new HashMap<>();
 
-    /** When each attempt that repeats an interrupted one times out. The stored timeout is that of the earlier one. */
-    private final Map<String, Instant> resumedTimeouts = new HashMap<>();
+    /** The calls that need a permit, from their request for it until they are abandoned. */
+    private final Map<String, LimitedCall> limitedCalls = new HashMap<>();
+
+    /** When each attempt times out that began later than stored, after an interruption or a wait for its permit. */
+    private final Map<String, Instant> lateTimeouts = new HashMap<>();
 
     /** The interrupted calls that the step function has not returned again. */
     private final Set<String> interrupted = new HashSet<>();
@@ -43,29 +54,97 @@ final class ServiceCalls {
                 run.tag(),
                 run.progress(),
                 failure -> !isResumed && definition.provesNoEffect(failure));
-        context.behavior().sideEffects().addOutput(new BehaviorOutput.Pipe(pipe -> {
+        RateLimit limit = definition.limit(run.progress().phase() == SagaPhase.UNDOING);
+        RateLimits limits = context.environment().rateLimits();
+        startPipe(pipe -> {
             abandon(target.idempotencyKey());
-            ServiceCallAttempt attempt = new ServiceCallAttempt(
-                    context.host(),
-                    context.environment(),
-                    context.name(),
-                    target,
-                    pipe,
-                    context::stepResults,
-                    this::sendRetryToSelf);
-            attempts.put(target.idempotencyKey(), attempt);
-            if (isResumed) {
-                resumedTimeouts.put(
-                        target.idempotencyKey(), context.behavior().now().plus(WorkflowReminders.CALL_TIMEOUT));
+            if (limit == null || limits == null) {
+                start(call, target, pipe, isResumed, null);
+            } else {
+                requestPermit(limits, new LimitedCall(call, target, limit, isResumed), pipe);
             }
-            call.start().accept(attempt);
-        }));
+        });
     }
 
-    /** Returns the time that a resumed attempt has left, or null if it has none or the attempt was not resumed. */
+    private void requestPermit(RateLimits limits, LimitedCall call, PipeSink pipe) {
+        ServiceCallAttempt.Target target = call.target();
+        limitedCalls.put(target.idempotencyKey(), call);
+        Waiter waiter = new Waiter(
+                target.idempotencyKey(),
+                context.name().type(),
+                context.name().id(),
+                target.tag(),
+                target.progress().sinceMillis());
+        Supplier<Object> request = () -> context.host().createCallCompletedRequest(target.tag(), 0, "", false);
+        limits.acquire(call.limit(), waiter, decision -> call.onDecided(decision, pipe, request));
+    }
+
+    /** Starts a call when the current handler returns, so that it runs on the workflow's thread and under its lease. */
+    void startWithPermit(LimitedCall call, Permit permit) {
+        startPipe(pipe -> start(call.call(), call.target(), pipe, true, permit));
+    }
+
+    private void startPipe(Consumer<PipeSink> source) {
+        context.behavior().sideEffects().addOutput(new BehaviorOutput.Pipe(source));
+    }
+
+    private void start(
+            StepAction.Call call,
+            ServiceCallAttempt.Target target,
+            PipeSink pipe,
+            boolean isLate,
+            @Nullable Permit permit) {
+        ServiceCallAttempt attempt = new ServiceCallAttempt(
+                context.host(),
+                context.environment(),
+                context.name(),
+                target,
+                permit,
+                pipe,
+                context::stepResults,
+                this::sendRetryToSelf);
+        attempts.put(target.idempotencyKey(), attempt);
+        if (isLate) {
+            lateTimeouts.put(target.idempotencyKey(), context.behavior().now().plus(WorkflowReminders.CALL_TIMEOUT));
+        }
+        call.start().accept(attempt);
+    }
+
+    /** Returns a limited call whose attempt has not been started, or has found its permit expired. */
+    @Nullable
+    LimitedCall findUnsent(String idempotencyKey) {
+        ServiceCallAttempt attempt = attempts.get(idempotencyKey);
+        return attempt == null || attempt.hasMissedPermit() ? limitedCalls.get(idempotencyKey) : null;
+    }
+
+    boolean hasAttempt(String idempotencyKey) {
+        return attempts.containsKey(idempotencyKey);
+    }
+
+    /**
+     * Frees the place that the call of a step may have in the queue of a rate limit, because the step has ended.
+     *
+     * @param awaitedLimit the limit for which the step was stored as waiting, or an empty string
+     */
+    void leaveQueue(String idempotencyKey, String awaitedLimit) {
+        LimitedCall unsent = findUnsent(idempotencyKey);
+        String limitName = unsent == null ? awaitedLimit : unsent.limit().name();
+        RateLimits limits = context.environment().rateLimits();
+        if (limits != null && !limitName.isEmpty()) {
+            limits.leave(limitName, idempotencyKey);
+        }
+    }
+
+    /** Returns the pause that the service has asked for in its response to this instance's attempt, or zero. */
+    Duration requestedDelay(String idempotencyKey) {
+        ServiceCallAttempt attempt = attempts.get(idempotencyKey);
+        return attempt == null ? Duration.ZERO : attempt.requestedDelay();
+    }
+
+    /** Returns the time that an attempt which began late has left, or null if it has none or began on time. */
     @Nullable
     Duration remainingTime(String idempotencyKey) {
-        Instant timeout = resumedTimeouts.get(idempotencyKey);
+        Instant timeout = lateTimeouts.get(idempotencyKey);
         Instant now = context.behavior().now();
         return timeout != null && timeout.isAfter(now) ? Duration.between(now, timeout) : null;
     }
@@ -90,11 +169,14 @@ final class ServiceCalls {
     }
 
     void abandon(String idempotencyKey) {
-        resumedTimeouts.remove(idempotencyKey);
+        lateTimeouts.remove(idempotencyKey);
         interrupted.remove(idempotencyKey);
         ServiceCallAttempt attempt = attempts.remove(idempotencyKey);
+        LimitedCall limited = limitedCalls.remove(idempotencyKey);
         if (attempt != null) {
             attempt.abandon();
+        } else if (limited != null) {
+            limited.abandon();
         }
     }
 

@@ -1,6 +1,8 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.CallHadNoEffect;
+import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.WorkflowGraph.Kind;
@@ -9,6 +11,7 @@ import dev.muster.sharding.spi.DeclaredAction;
 import dev.muster.sharding.spi.ItemOptions;
 import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.spi.StepOptions;
+import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.StepEdges;
 import dev.muster.sharding.workflow.saga.StepPolicy;
 import java.time.Duration;
@@ -48,6 +51,8 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
     private boolean canUndoUnknownOutcome;
     private @Nullable Boolean repeatsOnRetry;
     private @Nullable Duration timeout;
+    private @Nullable RateLimit limit;
+    private @Nullable RateLimit compensationLimit;
     private @Nullable String next;
     private List<String> choices = List.of();
     private Map<Cause, String> detours = Map.of();
@@ -94,6 +99,23 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
     public void setRetry(int maxAttempts, Duration firstBackoff) {
         this.maxAttempts = maxAttempts;
         this.firstBackoff = firstBackoff;
+    }
+
+    @Override
+    public boolean setLimit(RateLimit newLimit, boolean isForCompensation) {
+        if (limit(isForCompensation) != null) {
+            return false;
+        } else if (isForCompensation) {
+            compensationLimit = newLimit;
+        } else {
+            limit = newLimit;
+        }
+        return true;
+    }
+
+    @Nullable
+    RateLimit limit(boolean isForCompensation) {
+        return isForCompensation ? compensationLimit : limit;
     }
 
     @Override
@@ -166,6 +188,8 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
     void copyCallOptionsFrom(StepDefinition<P, ?> step) {
         setRetry(step.maxAttempts, step.firstBackoff);
         noEffectTypes = step.noEffectTypes;
+        limit = step.limit;
+        compensationLimit = step.compensationLimit;
         canUndoUnknownOutcome = step.canUndoUnknownOutcome;
     }
 
@@ -213,6 +237,8 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
         return compensation != null
                 || keepFunction != null
                 || canUndoUnknownOutcome
+                || limit != null
+                || compensationLimit != null
                 || !noEffectTypes.isEmpty()
                 || maxAttempts != DEFAULT_ATTEMPTS
                 || !firstBackoff.equals(DEFAULT_BACKOFF);
@@ -247,7 +273,18 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
         if (checksCondition && condition != null && !condition.test(plan)) {
             return new StepAction.ConditionFalse();
         }
-        return branches == null ? StepAction.of(stepFunction.apply(plan)) : branches.start(plan);
+        return branches == null
+                ? requireLimitable(StepAction.of(stepFunction.apply(plan)), false)
+                : branches.start(plan);
+    }
+
+    /** A limit must not be ignored silently for an action that has an effect. */
+    private StepAction requireLimitable(StepAction action, boolean isCompensation) {
+        if (limit(isCompensation) != null && action.awaitedInput() == AwaitedInput.ANSWER) {
+            throw new IllegalStateException("the step [" + name + "] has " + (isCompensation ? "limitUndo" : "limit")
+                    + "(...), which applies to call(...) and callBlocking(...), but not to ask(...) or child(...)");
+        }
+        return action;
     }
 
     /** Evaluates only the condition or the choice. Returns {@code Nothing} for a step that would act. */
@@ -263,7 +300,9 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
             throw new IllegalStateException(
                     "the step [" + name + "] had no branches when it ran, so this release cannot compensate it");
         }
-        return compensation == null ? new StepAction.Nothing() : StepAction.of(compensation.apply(plan, context));
+        return compensation == null
+                ? new StepAction.Nothing()
+                : requireLimitable(StepAction.of(compensation.apply(plan, context)), true);
     }
 
     // The result has the type R that the step's action declares, and is null only for Void.
@@ -296,7 +335,7 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
 
     /** Returns whether the failure of a call proves that the attempt had no effect. Thread safe. */
     boolean provesNoEffect(Throwable failure) {
-        if (failure instanceof CallHadNoEffect) {
+        if (failure instanceof CallHadNoEffect || failure instanceof RetryAfter) {
             return true;
         }
         try {

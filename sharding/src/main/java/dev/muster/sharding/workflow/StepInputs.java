@@ -8,6 +8,8 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.limit.Permit;
+import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import dev.muster.sharding.workflow.StepResults.Result;
@@ -165,7 +167,10 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         SagaProgress progress = run.progress();
         StepDefinition<P, ?> step = run.definition();
         Duration remaining = context.calls().remainingTime(run.idempotencyKey());
-        if (remaining != null) {
+        LimitedCall unsent = context.calls().findUnsent(run.idempotencyKey());
+        if (unsent != null && progress.awaited() == AwaitedInput.CALL) {
+            postpone(run, unsent, RateLimits.SHORT_SLEEP); // An attempt that has not begun cannot time out.
+        } else if (remaining != null) {
             run.setRemainingCallTime(remaining);
         } else if (context.calls().isInterrupted(run.idempotencyKey())) {
             run.saga().onCallInterrupted();
@@ -185,7 +190,9 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         if (!tryPendingResult(run)) {
-            if (isRejected || failure.isEmpty()) {
+            if (!isRejected && failure.isEmpty()) {
+                return onLimitInput(run);
+            } else if (isRejected) {
                 return new Effect
                         .Done(); // With no pending result, this outcome belongs to an earlier run with this id.
             }
@@ -193,8 +200,43 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             run.saga()
                     .onCallFailed(
                             run.progress().turn(), failuresAtCallStart, failure, hadNoEffect, context.nowMillis());
+            Duration requested = context.calls().requestedDelay(run.idempotencyKey());
+            if (requested.toMillis() > run.saga().backoffMillis()) {
+                run.setRetryDelay(requested);
+            }
         }
         return transition.toWrite().thenDone();
+    }
+
+    /** Handles a wake-up by a rate limit, its decision, or the expiry of its permit. A stale one is harmless. */
+    private Effect<Void> onLimitInput(StepRun<P> run) {
+        SagaProgress progress = run.progress();
+        if (progress.waitsForLimit()) {
+            run.saga().retryNow();
+            return transition.toWrite().thenDone();
+        }
+        LimitedCall call = context.calls().findUnsent(run.idempotencyKey());
+        RateLimits.Decision decision =
+                call == null || progress.awaited() != AwaitedInput.CALL ? null : call.pollDecision();
+        if (call == null || decision == null) {
+            return new Effect.Done();
+        }
+        Permit permit = decision.permit();
+        boolean isCanceled = progress.phase() == SagaPhase.RUNNING
+                && run.saga().isFailing()
+                && !progress.isUnclear()
+                && !call.isResumed();
+        if (permit != null && !isCanceled && !context.calls().hasAttempt(run.idempotencyKey())) {
+            context.calls().startWithPermit(call, permit);
+            return new Effect.Done();
+        }
+        postpone(run, call, decision.sleep());
+        return transition.toWrite().thenDone();
+    }
+
+    private void postpone(StepRun<P> run, LimitedCall call, Duration delay) {
+        run.saga().onCallPostponed(call.limit().name(), call.isResumed(), context.nowMillis());
+        run.setRetryDelay(delay);
     }
 
     /** Returns the result of a run's current step if it has arrived on this node but has not been stored yet. */

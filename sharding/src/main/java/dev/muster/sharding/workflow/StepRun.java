@@ -1,5 +1,7 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
@@ -19,6 +21,9 @@ abstract class StepRun<P> {
 
     /** The time that a resumed attempt has left, if the timeout of the interrupted one has just passed. */
     private @Nullable Duration remainingCallTime;
+
+    /** The delay of the next attempt, if a rate limit or the service has just set it. */
+    private @Nullable Duration retryDelay;
 
     StepRun(Saga saga) {
         this.saga = saga;
@@ -65,6 +70,22 @@ abstract class StepRun<P> {
 
     final void setRemainingCallTime(Duration time) {
         remainingCallTime = time;
+    }
+
+    /** Returns the delay that replaces the backoff, or null if there is none or the run no longer waits for a retry. */
+    final @Nullable Duration retryDelay() {
+        SagaProgress current = progress();
+        return current.awaited() == AwaitedInput.RETRY && current.turn() == previous.turn() ? retryDelay : null;
+    }
+
+    final void setRetryDelay(Duration delay) {
+        retryDelay = delay;
+    }
+
+    /** Returns a time that is at least as long as the wait for the next attempt. */
+    final long longestWaitMillis() {
+        Duration delay = retryDelay() == null && progress().waitsForLimit() ? RateLimits.MAX_SLEEP : retryDelay();
+        return Math.max(saga.backoffMillis(), delay == null ? 0 : delay.toMillis());
     }
 
     final StepAction action() {

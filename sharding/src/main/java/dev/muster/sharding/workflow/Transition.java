@@ -132,10 +132,7 @@ final class Transition<P> {
     }
 
     long longestBackoffMillis() {
-        return activeRuns().stream()
-                .mapToLong(run -> run.saga().backoffMillis())
-                .max()
-                .orElse(0);
+        return activeRuns().stream().mapToLong(StepRun::longestWaitMillis).max().orElse(0);
     }
 
     List<OutgoingMessage> childMessages() {

@@ -86,7 +86,11 @@ final class TransitionWriter<P> {
             return;
         }
         String key = run.previousIdempotencyKey();
+        String awaitedLimit = run.previous().awaitedLimit();
         context.runAfterCommit(() -> {
+            if (hasLeft) {
+                context.calls().leaveQueue(key, awaitedLimit);
+            }
             context.calls().abandon(key);
             if (hasLeft) {
                 context.stepResults().remove(key);

@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowGraph;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -89,6 +91,19 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
 
     public List<String> stepNames() {
         return List.copyOf(steps.keySet());
+    }
+
+    /** Returns the rate limits of all steps, branches and compensations. */
+    public List<RateLimit> limits() {
+        return steps.values().stream()
+                .flatMap(step -> {
+                    Branches<P> branches = step.branches();
+                    return Stream.concat(
+                            Stream.of(step), branches == null ? Stream.of() : branches.declared().stream());
+                })
+                .flatMap(step -> Stream.of(step.limit(false), step.limit(true)))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     @Nullable
@@ -165,6 +180,10 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
                     step::name,
                     "is parallel, so keep(...), undo(...) and the options for calls belong on its branches");
             require(
+                    !step.waitsForSignal() || step.limit(false) == null,
+                    step::name,
+                    "waits for a signal and makes no call, so limit(...) has no meaning for it");
+            require(
                     step.repeatsOnRetry() == null || step.branches() != null,
                     step::name,
                     "has no branches, so repeatOnRetry(...) has no meaning for it");
@@ -229,6 +248,10 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
                 step.hasCompensation() || !step.toPolicy().canUndoUnknownOutcome(),
                 step::name,
                 "has undoEvenIfUnknown(), so it needs undo(...)");
+        require(
+                step.hasCompensation() || step.limit(true) == null,
+                step::name,
+                "has limitUndo(...), so it needs undo(...)");
     }
 
     private void require(boolean holds, Supplier<String> step, String problem) {

@@ -5,11 +5,12 @@ import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.limit.RateLimits;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The services that workflows need from their host, in addition to those of every entity. */
-public interface WorkflowEnvironment extends EntityEnvironment {
+public interface WorkflowEnvironment extends EntityEnvironment, RateLimits.Host {
     /** Returns the environment of a workflow. Every host that can run workflows implements this interface. */
     static WorkflowEnvironment of(EntityBehavior workflow) {
         return (WorkflowEnvironment) workflow.environment();

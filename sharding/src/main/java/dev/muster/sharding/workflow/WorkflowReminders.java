@@ -101,7 +101,9 @@ public final class WorkflowReminders<P> {
         SagaProgress previous = run.previous();
         SagaProgress next = run.progress();
         StepAction action = run.action();
-        if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
+        if (run.retryDelay() != null) {
+            return run.retryDelay();
+        } else if (next.awaited() == AwaitedInput.TIME && action instanceof Pause pause) {
             return pause.duration();
         } else if (next.awaited() == AwaitedInput.CALL && action instanceof Call) {
             return CALL_TIMEOUT;

@@ -41,6 +41,9 @@ public final class WorkflowStatuses {
                     status.since(),
                     status.reason().isEmpty() ? failure.reason() : status.reason());
         }
+        if (status.phase() == Phase.RUNNING && state.activities().allMatch(SagaProgress::waitsForLimit)) {
+            return new WorkflowStatus(Phase.WAITING, status.step(), status.since(), status.reason());
+        }
         return status;
     }
 
@@ -51,7 +54,9 @@ public final class WorkflowStatuses {
         if (phase == Phase.RUNNING && !progress.undoBecause().isEmpty()) {
             phase = Phase.UNDOING;
         } else if (phase == Phase.RUNNING
-                && (progress.awaited() == AwaitedInput.TIME || progress.awaited() == AwaitedInput.VALUE)) {
+                && (progress.awaited() == AwaitedInput.TIME
+                        || progress.awaited() == AwaitedInput.VALUE
+                        || progress.waitsForLimit())) {
             phase = Phase.WAITING;
         }
         String reason = progress.trouble().isEmpty() ? progress.undoBecause() : progress.trouble();
@@ -113,6 +118,10 @@ public final class WorkflowStatuses {
                 (progress.phase() == SagaPhase.UNDOING ? "the compensation of [" : "[") + progress.step() + "]";
         if (progress.hasUnstoredResult()) {
             return "the result of " + subject + " to be stored in the plan";
+        }
+        if (progress.waitsForLimit()) {
+            return "the turn of " + subject + " under the rate limit [" + progress.awaitedLimit() + "]"
+                    + (progress.isUnclear() ? ", to repeat a call that may have taken effect" : "");
         }
         if (progress.isUnclear() && progress.phase() == SagaPhase.RUNNING) {
             return "the outcome of the call of " + subject + ", which may have taken effect";

@@ -1,13 +1,17 @@
 package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.PlannedFailure;
+import dev.muster.runtime.generator.graphs.Graph.Release;
+import dev.muster.runtime.generator.limits.CallWindows;
 import dev.muster.sharding.CallHadNoEffect;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -19,6 +23,7 @@ final class FakeService {
     private final Ledger ledger;
     private final double failureRate;
     private final Map<String, Integer> attempts = new HashMap<>();
+    private final CallWindows windows = new CallWindows();
     private VirtualScheduler scheduler;
 
     private enum Behavior {
@@ -39,6 +44,23 @@ final class FakeService {
 
     void attach(VirtualScheduler clock) {
         scheduler = clock;
+    }
+
+    /** Returns the limit that all calls and compensations of a release declare. Most releases have none. */
+    Optional<RateLimit> limitOf(Release release) {
+        Dice dice = ledger.dice("limit " + (ledger.dice("changed limit").chance(0.5) ? release : ""));
+        return ledger.dice("limited").chance(0.35) && dice.chance(0.9)
+                ? Optional.of(RateLimit.perSecond("service", dice.pick(List.of(1, 2, 10))))
+                : Optional.empty();
+    }
+
+    /** Counts an attempt against the limit of the release that makes it. */
+    FakeService calledBy(Release release) {
+        limitOf(release).ifPresent(limit -> {
+            ledger.count(GraphPath.CALL_LIMITED);
+            windows.onCall(limit, scheduler.now()).ifPresent(calls -> ledger.require(false, CallWindows.RULE, calls));
+        });
+        return this;
     }
 
     CompletionStage<String> call(Operation operation, String key, String body) {

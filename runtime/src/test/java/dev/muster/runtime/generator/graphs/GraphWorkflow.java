@@ -6,6 +6,7 @@ import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.Graph.Task;
 import dev.muster.sharding.ForEachStep;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UndoContext.Cause;
@@ -29,6 +30,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
     private final int level;
     private final Ledger ledger;
     private final FakeService service;
+    private final Release release;
 
     /**
      * The plan of one run.
@@ -86,6 +88,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         this.level = level;
         this.ledger = ledger;
         this.service = service;
+        this.release = release;
         Graph graph = ledger.graphOf(level);
         graph.stepsOf(release).forEach(this::declare);
         // A release must keep the types of the signals that may be stored.
@@ -167,6 +170,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
             declared.repeatOnRetry(false);
         }
         declared.concurrency(step.concurrency).retry(task.attempts(), FIRST_BACKOFF);
+        addLimits(task, declared::limit, declared::limitUndo);
         if (task.keepsResult()) {
             declared.keep((plan, item, result) -> keepResult(plan, step, task, item, result));
         }
@@ -186,6 +190,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
 
     private WorkflowStep<Plan, Object> addOptions(Step step, Task task, WorkflowStep<Plan, Object> declared) {
         declared.retry(task.attempts(), FIRST_BACKOFF);
+        addLimits(task, declared::limit, declared::limitUndo);
         if (task.keepsResult()) {
             declared.keep((plan, result) -> keepResult(plan, step, task, "", result));
         }
@@ -193,6 +198,11 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
             declared.undoWith((plan, context) -> compensate(plan, step, task, "", context));
         }
         return task.undoesEvenIfUnknown() ? declared.undoEvenIfUnknown() : declared;
+    }
+
+    private void addLimits(Task task, Consumer<RateLimit> limit, Consumer<RateLimit> limitUndo) {
+        service.limitOf(release).filter(any -> task.kind() == Kind.CALL).ifPresent(limit);
+        service.limitOf(release).filter(any -> task.undoKind() == Kind.CALL).ifPresent(limitUndo);
     }
 
     private void addEdges(Step step, WorkflowStep<Plan, ?> declared) {
@@ -241,7 +251,7 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         Plan childPlan = new Plan(operation.id, step.startsGrandchild ? 2 : plan.level() + 1, 0, 0, -1, List.of());
         WorkflowAction<?> action = switch (task.kind()) {
             case ASK -> askReceiver(operation, "");
-            case CALL -> call(key -> service.call(operation, key, bodyOf(plan)));
+            case CALL -> call(key -> service.calledBy(release).call(operation, key, bodyOf(plan)));
             case CHILD -> childPlan.level() == 1 ? child(Child.class, childPlan) : child(Grandchild.class, childPlan);
             case PAUSE -> pause(Duration.ofMillis(ledger.dice(operation.id).pick(List.of(10, 1000, 8000))));
             case NOTHING -> operation.isRefused ? refuse("planned refusal") : nothing();
@@ -255,7 +265,8 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
         ledger.throwIfPlanned(step, "undo " + operation.id);
         return task.undoKind() == Kind.ASK
                 ? askReceiver(operation, context.originalKey())
-                : call(key -> service.compensate(operation, context.originalKey(), key, bodyOf(plan) + context));
+                : call(key -> service.calledBy(release)
+                        .compensate(operation, context.originalKey(), key, bodyOf(plan) + context));
     }
 
     /** Returns a request body that depends on everything that other steps and branches have kept. */

@@ -17,6 +17,7 @@ import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.EntityTypeAccess;
+import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
 import dev.muster.sharding.cluster.routing.EntityRegion;
 import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
@@ -33,7 +34,10 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.watch.EventHistory;
+import dev.muster.sharding.limit.RateLimitStats;
+import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Instant;
@@ -61,7 +65,10 @@ public final class NodeEntities {
      * registry.
      */
     private record NodeReferences(
-            Map<Class<?>, EntityRegion> regions, StuckWorkflows stuckWorkflows, EventHistory eventHistory)
+            Map<Class<?>, EntityRegion> regions,
+            StuckWorkflows stuckWorkflows,
+            EventHistory eventHistory,
+            RateLimits rateLimits)
             implements WorkflowEnvironment {
         @Override
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
@@ -90,16 +97,28 @@ public final class NodeEntities {
 
     public static NodeEntities start(
             ActorSystem<?> system,
-            List<EntityType<?>> hosted,
+            List<EntityType<?>> declared,
             List<EntityType<?>> callOnly,
             ShardingSettings settings) {
+        List<EntityType<?>> hosted = RateLimitSetup.withLimiter(declared);
         List<EntityType<?>> types = new ArrayList<>(hosted);
         types.addAll(callOnly);
         ProtocolTable protocol = ProtocolTable.of(types);
         ShardingNode node = ShardingNode.start(system.classicSystem());
         Map<Class<?>, EntityRegion> regions = new ConcurrentHashMap<>();
         StuckWorkflows stuck = new StuckWorkflows();
-        EntityEnvironment environment = new NodeReferences(regions, stuck, StoreEventHistory.of(system));
+        RateLimits limits = RateLimitSetup.connect(
+                types,
+                new RateLimitSetup.References() {
+                    @Override
+                    public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
+                        return ShardedRef.forExternalCaller(requireRegion(regions, type), id);
+                    }
+                },
+                Platform.of(system),
+                (delay, task) -> system.scheduler().scheduleOnce(delay, task, system.executionContext()),
+                RateLimitStats.of(system));
+        EntityEnvironment environment = new NodeReferences(regions, stuck, StoreEventHistory.of(system), limits);
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
         OutboxSender outboxSender = new ShardedOutboxSender(node);
         for (EntityType<?> type : types) {

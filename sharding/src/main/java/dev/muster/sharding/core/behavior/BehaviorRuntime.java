@@ -43,6 +43,9 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
         if (entity instanceof Drainable drainable) {
             behavior.setDrainable(drainable);
         }
+        if (entity instanceof EnvironmentUser user) {
+            user.setEnvironment(behavior::environment);
+        }
         if (entity instanceof UpdateLog.Owner topic) {
             behavior.initDurableState(topic.newLog());
         }

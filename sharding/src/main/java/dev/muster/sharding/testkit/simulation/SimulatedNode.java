@@ -10,6 +10,7 @@ import dev.muster.sharding.Feed;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.EntityTypeAccess;
+import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.cluster.routing.EntityGateway;
 import dev.muster.sharding.cluster.routing.ShardedRef;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -35,6 +36,8 @@ import dev.muster.sharding.foundation.threads.EntityExecutor;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.RunningEntity;
 import dev.muster.sharding.foundation.watch.EventHistory;
+import dev.muster.sharding.limit.RateLimitStats;
+import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
@@ -90,6 +93,7 @@ public final class SimulatedNode
 
     private final Executor executor = this::submit;
     private final Set<String> retiredTypes;
+    private final RateLimits rateLimits;
     /** The tasks and messages that wait for a pause to end. */
     private final Queue<Runnable> held = new ArrayDeque<>();
 
@@ -114,6 +118,12 @@ public final class SimulatedNode
                 : Set.of();
         List<EntityType<?>> types = application.entityTypes(this);
         ProtocolTable table = cluster.protocolTableOf(application, types);
+        this.rateLimits = RateLimitSetup.connect(
+                types,
+                this::entity,
+                cluster.scheduler(),
+                (delay, task) -> scheduler().runAfter(delay.toNanos(), () -> runUnlessStopped(task)),
+                new RateLimitStats());
         OutboxSender outboxSender = application.outboxSender(this);
         EntityEnvironment environment = application.environment(this);
         ReplyRetention retention = ReplyRetentionReader.read(config);
@@ -431,6 +441,11 @@ public final class SimulatedNode
     @Override
     public StuckWorkflows stuckWorkflows() {
         return stuckWorkflows;
+    }
+
+    @Override
+    public RateLimits rateLimits() {
+        return rateLimits;
     }
 
     @Override

@@ -382,6 +382,21 @@ public final class Saga {
         }
     }
 
+    /**
+     * Handles an attempt that was not made, because its rate limit has not admitted it. That is no failure.
+     *
+     * @param wasInterrupted whether an earlier instance may have made the attempt
+     */
+    public void onCallPostponed(String limitName, boolean wasInterrupted, long nowMillis) {
+        isOutcomeUnknown |= wasInterrupted;
+        awaited = AwaitedInput.RETRY;
+        lastFailure =
+                normalizeReason(SagaProgress.withLimitWait(limitName, SagaProgress.withoutLimitWait(lastFailure)));
+        if (phase == SagaPhase.RUNNING && isFailing()) {
+            endFailedStepIfResolved(nowMillis);
+        }
+    }
+
     /** Runs the step function again for an attempt that a restart has interrupted. That does not count as a failure. */
     public void onCallInterrupted() {
         isOutcomeUnknown = true;
@@ -768,6 +783,7 @@ public final class Saga {
     }
 
     private void requestStepFunctionRun() {
+        lastFailure = SagaProgress.withoutLimitWait(lastFailure);
         shouldRunStepFunction = graph.find(step) != null;
         if (!shouldRunStepFunction) {
             awaited = AwaitedInput.RETRY;

@@ -13,7 +13,7 @@ import java.util.List;
  *     ones for an earlier step can be ignored
  * @param sinceMillis when the workflow reached this step or finished, in epoch milliseconds
  * @param failures the number of failed attempts at this step
- * @param trouble the last failure at this step; empty if there was none
+ * @param trouble the last failure at this step; empty if there was none. See also {@link #awaitedLimit}
  * @param isStuck whether the workflow needs outside help, such as a new release, an operator or the repair of a service
  * @param isUnclear whether the step may have taken effect although it has not completed, for example after a failed
  *     call
@@ -40,6 +40,9 @@ public record SagaProgress(
     public static final SagaProgress NOT_STARTED =
             new SagaProgress(SagaPhase.NEW, "", AwaitedInput.NONE, 0, 0, 0, "", false, false, "", List.of(), List.of());
 
+    private static final String LIMIT_WAIT_PREFIX = "waiting for the rate limit [";
+    private static final String FAILURE_SEPARATOR = "]; last failure: ";
+
     public SagaProgress {
         done = List.copyOf(done);
         early = List.copyOf(early);
@@ -59,6 +62,33 @@ public record SagaProgress(
     /** Returns whether the current step has ended, and the workflow is stuck because the next one is open. */
     public boolean isBetweenSteps() {
         return phase == SagaPhase.RUNNING && awaited == AwaitedInput.NONE && isStuck && !isUnclear;
+    }
+
+    /**
+     * Returns the rate limit for which the next attempt is waiting, or an empty string. The wait is stored as a backoff
+     * with a fixed beginning of {@code trouble}, so that earlier versions of Muster can show and continue it.
+     */
+    public String awaitedLimit() {
+        int end = trouble.indexOf(']');
+        return awaited == AwaitedInput.RETRY && trouble.startsWith(LIMIT_WAIT_PREFIX) && end >= 0
+                ? trouble.substring(LIMIT_WAIT_PREFIX.length(), end)
+                : "";
+    }
+
+    public boolean waitsForLimit() {
+        return !awaitedLimit().isEmpty();
+    }
+
+    static String withLimitWait(String limitName, String lastFailure) {
+        return LIMIT_WAIT_PREFIX + limitName + (lastFailure.isEmpty() ? "]" : FAILURE_SEPARATOR + lastFailure);
+    }
+
+    static String withoutLimitWait(String trouble) {
+        if (!trouble.startsWith(LIMIT_WAIT_PREFIX)) {
+            return trouble;
+        }
+        int separator = trouble.indexOf(FAILURE_SEPARATOR);
+        return separator < 0 ? "" : trouble.substring(separator + FAILURE_SEPARATOR.length());
     }
 
     public boolean isFinished() {

@@ -1,0 +1,62 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.generator.BudgetPath;
+import dev.muster.runtime.generator.limits.CallWindows;
+import dev.muster.runtime.generator.limits.GeneratedLimits;
+import dev.muster.runtime.generator.limits.LimitPath;
+import dev.muster.runtime.generator.limits.PlantedFault;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the guarantees of rate limits; the package {@code generator.limits} describes how. */
+class GeneratedLimitsTest {
+    private static final SeedSearch SEARCH = new SeedSearch(
+            seed -> new GeneratedLimits(seed, PlantedFault.NONE), List.of(LimitPath.values(), BudgetPath.values()));
+
+    @Test
+    void a_few_generated_workloads_keep_their_limit_and_finish() {
+        assertThat(SEARCH.searchConfiguredRange(5)).isEmpty();
+    }
+
+    @Test
+    @Tag("chaos")
+    void many_generated_workloads_keep_their_limit_and_reach_every_rare_path() {
+        assertThat(SEARCH.searchConfiguredRange(10_000)).isEmpty();
+    }
+
+    /** Each search starts at a seed that finds its fault, and continues in case a change has moved the faults. */
+    @ParameterizedTest
+    @CsvSource({
+        "UNLIMITED_COMPENSATION, 2, " + CallWindows.RULE,
+        "NEW_WINDOW_AFTER_RESTART, 5, " + CallWindows.RULE,
+        "IGNORED_PAUSE, 8, " + GeneratedLimits.PAUSE_RULE
+    })
+    void the_checks_find_a_planted_fault(PlantedFault fault, long firstSeed, String rule) {
+        LongStream seeds = LongStream.range(firstSeed, firstSeed + 500);
+
+        boolean isFound = seeds.anyMatch(seed -> findViolation(fault, seed).contains(rule));
+
+        assertThat(isFound).as("a seed breaks the rule [%s]", rule).isTrue();
+    }
+
+    private static String findViolation(PlantedFault fault, long seed) {
+        GeneratedLimits generated = new GeneratedLimits(seed, fault);
+        try (ApplicationKit app = ApplicationKit.of(generated.node(), seed)) {
+            generated.run(app, app.run().cluster());
+            return "";
+        } catch (AssertionError violation) {
+            return violation.getMessage();
+        }
+    }
+
+    /** Searches from the command line; see {@link SeedSearch#searchAndExit}. */
+    public static void main(String[] arguments) {
+        SEARCH.searchAndExit(arguments);
+    }
+}

@@ -1,0 +1,395 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.sharding.CallHadNoEffect;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.RetryAfter;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.WorkflowStep;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RateLimitsTest {
+    private static final RateLimit FIVE_A_SECOND = RateLimit.perSecond("provider", 5);
+    private static final RateLimit ONE_A_MINUTE = RateLimit.perMinute("provider", 1);
+
+    private final List<Call> calls = new ArrayList<>();
+    private Function<String, CompletionStage<String>> provider = CompletableFuture::completedFuture;
+    private ApplicationKit app;
+
+    private record Call(String order, Instant at) {}
+
+    record Plan(String order) {}
+
+    final class Payment extends Workflow<Payment, Plan> {
+        Payment(Consumer<WorkflowStep<Plan, String>> options) {
+            options.accept(step("charge", plan -> call(key -> callProvider(plan.order()))));
+        }
+    }
+
+    final class Refund extends Workflow<Refund, Plan> {
+        Refund(RateLimit limit) {
+            forEach(
+                            "charge",
+                            plan -> List.of("a", "b", "c"),
+                            item -> item,
+                            (plan, item) -> call(key -> callProvider(item)))
+                    .limit(limit)
+                    .undo((plan, item) -> call(key -> callProvider("refund")))
+                    .limitUndo(limit);
+            step("ship", plan -> refuse("sold out"));
+        }
+    }
+
+    static final class Misplaced extends Workflow<Misplaced, Plan> {
+        Misplaced() {
+            step("ask", plan -> ask(Misplaced.class, "other", Misplaced.status()))
+                    .limit(FIVE_A_SECOND);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        if (app != null) {
+            app.close();
+        }
+    }
+
+    @Test
+    void calls_are_made_in_order_at_nearly_the_full_rate() {
+        run(step -> step.limit(FIVE_A_SECOND));
+
+        start(60);
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsExactlyElementsOf(orders(60));
+        assertWithin(FIVE_A_SECOND);
+        assertThat(between(0, 59)).isLessThan(Duration.ofMillis(12_500));
+    }
+
+    @Test
+    void the_first_call_under_an_idle_limit_does_not_wait() {
+        run(step -> step.limit(RateLimit.perHour("provider", 1)));
+        start(1);
+        app.advance(Duration.ofHours(2));
+        app.restart();
+
+        ask("later", Payment.start(new Plan("later")));
+        app.advance(Duration.ofMillis(500));
+
+        assertThat(calls).extracting(Call::order).containsExactly("0", "later");
+    }
+
+    @Test
+    void a_waiting_workflow_shows_its_limit_and_is_not_stuck() {
+        run(step -> step.limit(ONE_A_MINUTE));
+
+        start(3);
+        app.advance(Duration.ofSeconds(1));
+
+        assertThat(status("2").phase()).isEqualTo(Phase.WAITING);
+        assertThat(status("2").reason()).isEqualTo("waiting for the rate limit [provider]");
+        assertThat(ask("2", Payment.describeRun()).waitingFor())
+                .isEqualTo("the turn of [charge] under the rate limit [provider]");
+    }
+
+    @Test
+    void waiting_survives_passivation_and_uses_neither_an_attempt_nor_its_timeout() {
+        run(step -> step.limit(ONE_A_MINUTE).retry(1, Duration.ofSeconds(1)));
+
+        start(10);
+        app.settle();
+
+        assertThat(orders(10)).allMatch(order -> status(order).phase() == Phase.DONE);
+        assertThat(calls).hasSize(10);
+    }
+
+    @Test
+    void retries_after_an_outage_keep_the_limit() {
+        provider = order -> CompletableFuture.failedFuture(new IOException("connection reset"));
+        run(step -> step.limit(FIVE_A_SECOND).retry(2, Duration.ofMillis(10)));
+        start(30);
+        app.advance(Duration.ofSeconds(30));
+
+        provider = CompletableFuture::completedFuture;
+        app.settle();
+
+        assertThat(calls).hasSizeGreaterThan(120);
+        assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
+    void items_and_their_compensations_share_the_limit() {
+        app = ApplicationKit.of(Node.named("shop").entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
+
+        app.await(app.entity(Refund.class, "a").ask(Refund.start(new Plan("a"))));
+        app.advance(Duration.ofSeconds(5));
+        WorkflowStatus waiting = app.await(app.entity(Refund.class, "a").ask(Refund.status()));
+        app.settle();
+
+        assertThat(waiting.phase()).isEqualTo(Phase.WAITING);
+        assertThat(calls).extracting(Call::order).containsExactly("a", "b", "c", "refund", "refund", "refund");
+        assertWithin(ONE_A_MINUTE);
+    }
+
+    @Test
+    void a_restart_causes_no_burst() {
+        run(step -> step.limit(FIVE_A_SECOND));
+        start(40);
+
+        for (int restart = 0; restart < 3; restart++) {
+            app.advance(Duration.ofMillis(4300));
+            app.restart();
+        }
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsAll(orders(40));
+        assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
+    void an_undo_ends_the_wait_and_gives_the_turn_to_the_next_call() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(10);
+        app.advance(Duration.ofSeconds(1));
+
+        List<WorkflowStatus> undone = orders(9).stream()
+                .skip(1)
+                .map(order -> ask(order, Payment.undo("canceled")))
+                .toList();
+        app.settle();
+
+        assertThat(undone).extracting(WorkflowStatus::phase).containsOnly(Phase.UNDONE);
+        assertThat(calls).extracting(Call::order).containsExactly("0", "9");
+        assertThat(between(0, 1)).isLessThan(Duration.ofSeconds(61));
+    }
+
+    @Test
+    void an_undo_prevents_a_call_whose_turn_is_about_to_come() {
+        run(step -> step.limit(RateLimit.perSecond("provider", 2)));
+        start(2);
+
+        ask("1", Payment.undo("canceled"));
+        app.settle();
+
+        assertThat(status("1").phase()).isEqualTo(Phase.UNDONE);
+        assertThat(calls).extracting(Call::order).containsExactly("0");
+    }
+
+    @Test
+    void a_deadline_ends_the_wait() {
+        run(step -> step.limit(ONE_A_MINUTE).within(Duration.ofSeconds(10)));
+
+        start(2);
+        app.advance(Duration.ofSeconds(11));
+
+        assertThat(status("1").phase()).isEqualTo(Phase.UNDONE);
+        assertThat(calls).hasSize(1);
+    }
+
+    @Test
+    void an_operator_cannot_retry_past_the_limit() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(2);
+        app.advance(Duration.ofSeconds(1));
+
+        ask("1", Payment.retry());
+        app.settle();
+
+        assertThat(calls).hasSize(2);
+        assertWithin(ONE_A_MINUTE);
+    }
+
+    @Test
+    void retry_after_pauses_the_whole_limit_even_across_a_restart() {
+        provider = order -> calls.size() == 1
+                ? CompletableFuture.failedFuture(new RetryAfter(Duration.ofMinutes(10)))
+                : CompletableFuture.completedFuture(order);
+        run(step -> step.limit(FIVE_A_SECOND));
+        start(1);
+        app.advance(Duration.ofSeconds(5));
+
+        app.restart();
+        ask("other", Payment.start(new Plan("other")));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsExactlyInAnyOrder("0", "0", "other");
+        assertThat(between(0, 1)).isBetween(Duration.ofMinutes(10), Duration.ofSeconds(602));
+    }
+
+    @Test
+    void retry_after_delays_a_step_without_a_limit_by_at_most_an_hour_and_has_no_effect() {
+        provider = order -> {
+            throw new RetryAfter(Duration.ofDays(400));
+        };
+        run(step -> step.retry(2, Duration.ofSeconds(1)));
+
+        start(1);
+        app.settle();
+
+        assertThat(between(0, 1)).isBetween(Duration.ofHours(1), Duration.ofMinutes(61));
+        assertThat(status("0").phase()).isEqualTo(Phase.UNDONE);
+    }
+
+    @Test
+    void a_waiting_retry_still_shows_the_last_failure() {
+        provider = order -> CompletableFuture.failedFuture(new CallHadNoEffect("refused"));
+        run(step -> step.limit(ONE_A_MINUTE));
+
+        start(1);
+        app.advance(Duration.ofSeconds(10));
+
+        assertThat(status("0").reason())
+                .startsWith("waiting for the rate limit [provider]; last failure: ")
+                .endsWith("refused");
+    }
+
+    @Test
+    void a_release_that_lowers_the_rate_applies_it_at_once() {
+        run(step -> step.limit(FIVE_A_SECOND));
+        start(20);
+        app.advance(Duration.ofSeconds(2));
+        int before = calls.size();
+
+        app.switchTo(release(step -> step.limit(ONE_A_MINUTE)));
+        app.settle();
+
+        calls.subList(0, before - 1).clear();
+        assertThat(calls).hasSizeGreaterThan(3);
+        assertWithin(ONE_A_MINUTE);
+    }
+
+    @Test
+    void a_release_that_raises_the_rate_applies_it_once_the_old_period_has_passed() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(1);
+        app.advance(Duration.ofSeconds(1));
+
+        app.switchTo(release(step -> step.limit(FIVE_A_SECOND)));
+        start(20);
+        app.settle();
+
+        assertThat(between(0, 1)).isGreaterThan(Duration.ofMinutes(1));
+        assertThat(between(0, 19)).isLessThan(Duration.ofSeconds(80));
+    }
+
+    @Test
+    void a_release_without_the_limit_continues_the_waiting_workflows() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(3);
+        app.advance(Duration.ofSeconds(1));
+
+        app.switchTo(release(step -> {}));
+        app.settle();
+
+        assertThat(orders(3))
+                .allMatch(order -> status(order).phase() == Phase.DONE
+                        && status(order).reason().isEmpty());
+    }
+
+    @Test
+    void one_name_with_two_rates_is_refused_at_the_start() {
+        Node.Builder node =
+                release(step -> step.limit(FIVE_A_SECOND)).entity(Refund.class, () -> new Refund(ONE_A_MINUTE));
+
+        assertThatThrownBy(() -> ApplicationKit.of(node, 1))
+                .hasMessageContaining(
+                        "the rate limit [provider] is declared with 5 calls in PT1S, and in Refund with 1 calls in PT1M");
+    }
+
+    @Test
+    void misplaced_options_are_refused_at_the_start() {
+        assertThatThrownBy(() -> run(step -> step.limitUndo(FIVE_A_SECOND)))
+                .hasMessageContaining("has limitUndo(...), so it needs undo(...)");
+        assertThatThrownBy(() -> run(step -> step.limit(FIVE_A_SECOND).limit(ONE_A_MINUTE)))
+                .hasMessageContaining("a call can have only one rate limit");
+    }
+
+    @Test
+    void a_limit_on_an_ask_is_not_ignored() {
+        app = ApplicationKit.of(Node.named("shop").entity(Misplaced.class, Misplaced::new), 1);
+
+        WorkflowStatus status = app.await(app.entity(Misplaced.class, "a").ask(Misplaced.start(new Plan("a"))));
+
+        assertThat(status.phase()).isEqualTo(Phase.STUCK);
+        assertThat(status.reason()).contains("has limit(...), which applies to call(...) and callBlocking(...)");
+    }
+
+    @Test
+    void invalid_limits_are_rejected() {
+        assertThatThrownBy(() -> RateLimit.perSecond("a b", 1)).hasMessageContaining("ASCII letters");
+        assertThatThrownBy(() -> RateLimit.perSecond("a", 0)).hasMessageContaining("must allow 1 to 100000 calls");
+        assertThatThrownBy(() -> new RateLimit("a", 1, Duration.ofMillis(999)))
+                .hasMessageContaining("from one second to one day");
+    }
+
+    @Test
+    void an_entity_kit_makes_limited_calls_without_waiting() {
+        EntityKit<Refund> kit = EntityKit.of(() -> new Refund(ONE_A_MINUTE), "a");
+
+        kit.ask(Refund.start(new Plan("a")));
+
+        assertThat(kit.ask(Refund.status()).reply().phase()).isEqualTo(Phase.UNDONE);
+        assertThat(calls).hasSize(6);
+    }
+
+    private CompletionStage<String> callProvider(String order) {
+        calls.add(new Call(order, app == null ? Instant.EPOCH : app.now()));
+        return provider.apply(order);
+    }
+
+    private Node.Builder release(Consumer<WorkflowStep<Plan, String>> options) {
+        return Node.named("shop")
+                .entity(
+                        Payment.class,
+                        () -> new Payment(options),
+                        EntitySettings.defaults().withPassivateAfter(Duration.ofSeconds(2)));
+    }
+
+    private void run(Consumer<WorkflowStep<Plan, String>> options) {
+        app = ApplicationKit.of(release(options), 1);
+    }
+
+    private static List<String> orders(int count) {
+        return IntStream.range(0, count).mapToObj(Integer::toString).toList();
+    }
+
+    private void start(int count) {
+        orders(count).forEach(order -> ask(order, Payment.start(new Plan(order))));
+    }
+
+    private WorkflowStatus status(String order) {
+        return ask(order, Payment.status());
+    }
+
+    private <R> R ask(String order, Request<Payment, R> request) {
+        return app.await(app.entity(Payment.class, order).ask(request));
+    }
+
+    private Duration between(int first, int last) {
+        return Duration.between(calls.get(first).at(), calls.get(last).at());
+    }
+
+    private void assertWithin(RateLimit limit) {
+        for (int last = limit.calls(); last < calls.size(); last++) {
+            assertThat(between(last - limit.calls(), last)).isGreaterThan(limit.period());
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package dev.muster.sharding.limit;
+
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Waiting;
+import dev.muster.sharding.Wire;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
+import dev.muster.sharding.core.behavior.EnvironmentUser;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entity that runs the {@link PermitQueue} of one rate limit, whose name is its id. It writes only when a rate
+ * comes into use or becomes obsolete, and for a pause. A permit costs no write.
+ */
+@Wire(RateLimiter.TYPE_NAME)
+public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.State> implements EnvironmentUser {
+    public static final String TYPE_NAME = "muster-rate-limit";
+
+    private static final String TIMER = "advance";
+
+    /** The requests that the queue holds, by the key of their call. */
+    private final Map<String, Waiting<Answer>> heldRequests = new HashMap<>();
+
+    /** Has no initializer, because the superclass's constructor sets it. */
+    private @Nullable Supplier<EntityEnvironment> environment;
+
+    private PermitQueue queue = new PermitQueue(List.of());
+    private long originNanos;
+
+    /**
+     * The stored state. The component names are part of the storage format.
+     *
+     * @param rates the rates under which recent calls may have been made; empty if the limit has been idle
+     * @param pausedUntilMillis the end of the latest pause, in epoch milliseconds
+     * @param pauseMillis its length, which bounds what a new owner with a slower clock takes over
+     */
+    @Wire("RateLimit.State")
+    record State(List<Rate> rates, long pausedUntilMillis, long pauseMillis) {}
+
+    /** Asks for a permit, whose id the caller chooses. */
+    @Wire("Acquire")
+    record Acquire(Waiter waiter, Rate rate, String permitId) implements Request<RateLimiter, Answer> {}
+
+    /**
+     * The reply to {@link Acquire}.
+     *
+     * @param nanos for a permit, how long the request was held before the grant; otherwise when to ask again
+     */
+    @Wire("RateLimit.Answer")
+    record Answer(boolean isGranted, long nanos) {}
+
+    /** Reports that the call of a permit has been made, or never will be. */
+    @Wire("Report")
+    record Report(String permitId, boolean isUsed) implements Request<RateLimiter, Void> {}
+
+    @Wire("Leave")
+    record Leave(String key) implements Request<RateLimiter, Void> {}
+
+    @Wire("Pause")
+    record Pause(long millis) implements Request<RateLimiter, Void> {}
+
+    @Wire("Advance")
+    record Advance() implements Request<RateLimiter, Void> {}
+
+    public RateLimiter() {
+        super(new State(List.of(), 0, 0));
+        on(Acquire.class, this::onAcquire);
+        on(Report.class, report -> {
+            queue.report(nowNanos(), report.permitId(), report.isUsed());
+            return advanceOrStoreRates();
+        });
+        on(Leave.class, leave -> {
+            queue.leave(leave.key());
+            dismissRequest(leave.key());
+            return advanceOrStoreRates();
+        });
+        on(Pause.class, this::onPause);
+        on(Advance.class, advance -> {
+            queue.dropObsoleteRates(nowNanos());
+            return advanceOrStoreRates();
+        });
+    }
+
+    @Override
+    public void setEnvironment(Supplier<EntityEnvironment> supplier) {
+        environment = supplier;
+    }
+
+    @Override
+    protected void onActivate() {
+        originNanos = limits().nanoTime();
+        queue = new PermitQueue(state().rates());
+        long remainingMillis = state().pausedUntilMillis() - now().toEpochMilli();
+        queue.pause(0, TimeUnit.MILLISECONDS.toNanos(Math.min(Math.max(0, remainingMillis), state().pauseMillis())));
+    }
+
+    @Override
+    protected void onPassivate() {
+        limits().countersOf(id()).setWaiting(0, 0);
+    }
+
+    private Effect<Answer> onAcquire(Acquire acquire) {
+        String key = acquire.waiter().key();
+        dismissRequest(key);
+        Answer answer = perform(queue.request(nowNanos(), acquire.waiter(), acquire.rate(), acquire.permitId()), key);
+        if (answer == null && areRatesStored()) {
+            answer = advance(key);
+        } else {
+            advanceSoon();
+        }
+        return answer == null ? replyLater(heldRequests.computeIfAbsent(key, any -> new Waiting<>())) : reply(answer);
+    }
+
+    private Effect<Void> onPause(Pause pause) {
+        long millis = Math.min(pause.millis(), RateLimits.MAX_SLEEP.toMillis());
+        if (!queue.pause(nowNanos(), TimeUnit.MILLISECONDS.toNanos(millis))) {
+            return done();
+        }
+        advanceSoon();
+        return save(new State(state().rates(), now().toEpochMilli() + millis, millis))
+                .thenDone();
+    }
+
+    /** A new owner learns only from the stored rates that it has to wait, so no permit is granted before the write. */
+    private Effect<Void> advanceOrStoreRates() {
+        if (areRatesStored()) {
+            advance("");
+            return done();
+        }
+        advanceSoon();
+        return save(new State(queue.rates(), state().pausedUntilMillis(), state().pauseMillis()))
+                .thenDone();
+    }
+
+    private boolean areRatesStored() {
+        return queue.rates().equals(state().rates());
+    }
+
+    private void advanceSoon() {
+        timers().after(TIMER, Duration.ZERO, new Advance());
+    }
+
+    /** Returns the answer to the request that is being handled, if that is now due. */
+    private @Nullable Answer advance(String currentKey) {
+        long nowNanos = nowNanos();
+        Answer answer = perform(queue.advance(nowNanos), currentKey);
+        long dueNanos = queue.nextDueNanos(nowNanos);
+        if (dueNanos == Long.MAX_VALUE) {
+            timers().cancel(TIMER);
+            limits().countersOf(id()).setWaiting(0, 0);
+        } else {
+            timers().after(TIMER, Duration.ofNanos(dueNanos - nowNanos), new Advance());
+            limits().countersOf(id()).setWaiting(queue.size(), originNanos + dueNanos);
+        }
+        return answer;
+    }
+
+    private @Nullable Answer perform(List<PermitQueue.Output> outputs, String currentKey) {
+        Answer current = null;
+        for (PermitQueue.Output output : outputs) {
+            if (output instanceof PermitQueue.Grant grant) {
+                Answer answer = new Answer(true, grant.heldNanos());
+                answerHeldRequest(grant.key(), answer);
+                current = grant.key().equals(currentKey) ? answer : current;
+            } else if (output instanceof PermitQueue.Sleep sleep) {
+                Answer answer = new Answer(false, sleep.delayNanos());
+                answerHeldRequest(sleep.key(), answer);
+                current = sleep.key().equals(currentKey) ? answer : current;
+            } else if (output instanceof PermitQueue.Wake wake) {
+                limits().wake(wake.waiter());
+            }
+        }
+        return current;
+    }
+
+    /** Ends a request that a newer message about the same call has replaced. */
+    private void dismissRequest(String key) {
+        answerHeldRequest(key, new Answer(false, RateLimits.SHORT_SLEEP.toNanos()));
+    }
+
+    private void answerHeldRequest(String key, Answer answer) {
+        Waiting<Answer> request = heldRequests.remove(key);
+        if (request != null) {
+            request.replyAll(answer);
+        }
+    }
+
+    private long nowNanos() {
+        return limits().nanoTime() - originNanos;
+    }
+
+    private RateLimits limits() {
+        return Objects.requireNonNull(
+                ((RateLimits.Host) Objects.requireNonNull(environment).get()).rateLimits());
+    }
+}

@@ -1,0 +1,15 @@
+package dev.muster.sharding.limit;
+
+import dev.muster.sharding.Wire;
+
+/**
+ * A call that needs a permit.
+ *
+ * @param key the call's idempotency key, which identifies it in the queue
+ * @param type the type of its workflow
+ * @param id the id of its workflow
+ * @param tag identifies the step or branch in the request that wakes the workflow
+ * @param sinceMillis when the workflow reached the step, which decides the place in the queue
+ */
+@Wire("RateLimit.Waiter")
+public record Waiter(String key, String type, String id, String tag, long sinceMillis) {}

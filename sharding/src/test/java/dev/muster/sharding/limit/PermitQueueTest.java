@@ -1,0 +1,122 @@
+package dev.muster.sharding.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PermitQueueTest {
+    private static final long MILLI = 1_000_000;
+    private static final long SECOND = 1000 * MILLI;
+    private static final Rate ONE_A_SECOND = new Rate(1, 1000);
+
+    private PermitQueue queue = new PermitQueue(List.of());
+
+    /** A report on its way to the owner that granted the permit. */
+    private record Report(long atNanos, PermitQueue owner, String permitId) {}
+
+    /** Callers use their permits at once or at the last moment, reports are late or lost, and the owner changes. */
+    @ParameterizedTest
+    @CsvSource({"1, 1000", "5, 1000", "200, 1000", "3, 10000"})
+    void late_calls_and_new_owners_never_exceed_the_rate(int count, long periodMillis) {
+        Rate rate = new Rate(count, periodMillis);
+        SplittableRandom random = new SplittableRandom(count);
+        PriorityQueue<Report> reports = new PriorityQueue<>(Comparator.comparingLong(Report::atNanos));
+        List<Long> calls = new ArrayList<>();
+        long origin = 0;
+        boolean isLate = false;
+
+        for (long now = 0; now < 600 * SECOND; now += random.nextLong(MILLI, 20 * MILLI)) {
+            isLate ^= random.nextInt(200) == 0;
+            if (random.nextInt(2000) == 0) {
+                queue = new PermitQueue(queue.rates());
+                origin = now;
+            }
+            while (!reports.isEmpty() && reports.peek().atNanos() <= now) {
+                Report report = reports.remove();
+                if (report.owner().equals(queue)) {
+                    queue.report(now - origin, report.permitId(), true);
+                }
+            }
+            for (int index = 0; index < 4 && queue.size() < 10; index++) {
+                request(now - origin, now + "/" + index, rate);
+            }
+            for (PermitQueue.Output output : queue.advance(now - origin)) {
+                if (output instanceof PermitQueue.Grant grant) {
+                    long arrival = now + (isLate ? Rate.VALIDITY_NANOS + rate.marginNanos() : 0);
+                    calls.add(arrival);
+                    reports.add(new Report(arrival + (random.nextInt(20) == 0 ? 9 * SECOND : 0), queue, grant.key()));
+                } else if (output instanceof PermitQueue.Wake wake) {
+                    request(now - origin, wake.waiter().key(), rate);
+                }
+            }
+        }
+
+        calls.sort(null);
+        assertThat(calls).hasSizeGreaterThan(20 * count);
+        for (int last = count; last < calls.size(); last++) {
+            assertThat(calls.get(last) - calls.get(last - count)).isGreaterThan(periodMillis * MILLI);
+        }
+    }
+
+    @Test
+    void a_woken_call_that_does_not_return_loses_its_place_to_the_next() {
+        queue.pause(0, 10 * SECOND);
+        List.of("gone", "also gone", "next").forEach(key -> request(0, key, ONE_A_SECOND));
+
+        List<PermitQueue.Output> outputs = new ArrayList<>();
+        for (long now = 0; now < 20 * SECOND; now = queue.nextDueNanos(now)) {
+            outputs.addAll(queue.advance(now));
+        }
+
+        assertThat(outputs)
+                .extracting(output -> ((PermitQueue.Wake) output).waiter().key())
+                .containsExactly("gone", "also gone", "next");
+        assertThat(queue.size()).isZero();
+    }
+
+    @Test
+    void a_full_queue_sends_further_calls_to_sleep_without_a_place() {
+        for (int number = 0; number < PermitQueue.MAX_QUEUED; number++) {
+            request(0, "call " + number, ONE_A_SECOND);
+        }
+
+        List<PermitQueue.Output> outputs = request(0, "extra", ONE_A_SECOND);
+
+        assertThat(outputs).containsExactly(new PermitQueue.Sleep("extra", PermitQueue.MAX_SLEEP_NANOS));
+        assertThat(queue.size()).isEqualTo(PermitQueue.MAX_QUEUED);
+    }
+
+    @Test
+    void the_number_of_rates_is_bounded() {
+        for (int calls = 1; calls <= 20; calls++) {
+            request(0, "call " + calls, new Rate(calls, 1000));
+        }
+
+        assertThat(queue.rates()).hasSize(PermitQueue.MAX_RATES);
+    }
+
+    @Test
+    void the_last_rate_is_dropped_only_when_no_call_waits() {
+        queue.pause(0, 3600 * SECOND);
+        request(0, "call", ONE_A_SECOND);
+
+        queue.dropObsoleteRates(600 * SECOND);
+        List<Rate> whileWaiting = queue.rates();
+        queue.leave("call");
+        queue.dropObsoleteRates(600 * SECOND);
+
+        assertThat(whileWaiting).containsExactly(ONE_A_SECOND);
+        assertThat(queue.rates()).isEmpty();
+    }
+
+    private List<PermitQueue.Output> request(long nowNanos, String key, Rate rate) {
+        return queue.request(nowNanos, new Waiter(key, "Order", key, "1", 0), rate, key);
+    }
+}
