@@ -33,9 +33,11 @@ function showSeats(orderBySeat) {
 }
 
 function showOrder({ phase, step, reason }) {
-  const texts = { WAITING: "Held for ten minutes", DONE: "Sold to you", UNDONE: `Canceled: ${reason}` };
+  const isHeld = phase === "WAITING" && step === "check out";
+  const waitingText = isHeld ? "Held for ten minutes" : "Waiting for the payment provider";
+  const texts = { WAITING: waitingText, DONE: "Sold to you", UNDONE: `Canceled: ${reason}` };
   element("order").textContent = texts[phase] ?? `Working… ${step}`;
-  element("checkout").disabled = phase !== "WAITING";
+  element("checkout").disabled = !isHeld;
   if (phase === "DONE" || phase === "UNDONE") {
     stopWatchingOrder(); // Over HTTP/1.1, a browser opens only six connections to one server.
   }

@@ -7,7 +7,7 @@ import java.util.SortedSet;
 
 /**
  * An order, implemented as a saga. It holds the seats, waits up to ten minutes for the customer to check out, charges
- * the customer and sells the seats.
+ * the customer, has the payment provider transfer the money within its rate limit, and sells the seats.
  *
  * <p>If a step is rejected or the wait times out, Muster runs the {@code undo} compensations of the completed steps in
  * reverse order.
@@ -22,12 +22,16 @@ public final class Order extends Workflow<Order, Order.Plan> {
     public record CheckOut() implements Request<Order, Void> {}
 
     /** Declares the steps of the saga and their compensations. */
-    public Order() {
+    public Order(PaymentProvider provider) {
         step("hold", plan -> ask(Concert.class, plan.concert(), new Concert.Hold(id(), plan.seats())))
                 .undo(plan -> ask(Concert.class, plan.concert(), new Concert.Free(id())));
         waitFor("check out", CheckOut.class).within(HOLD_TIMEOUT);
         step("pay", plan -> ask(Customer.class, plan.customer(), new Customer.Pay(plan.cents())))
                 .undo(plan -> ask(Customer.class, plan.customer(), new Customer.Deposit(plan.cents())));
+        step("transfer", plan -> call(key -> provider.transfer(key, plan.concert(), plan.cents())))
+                .limit(PaymentProvider.LIMIT)
+                .undo(plan -> call(key -> provider.transfer(key, plan.concert(), -plan.cents())))
+                .limitUndo(PaymentProvider.LIMIT);
         step("sell", plan -> ask(Concert.class, plan.concert(), new Concert.Sell(id(), plan.customer())));
     }
 }

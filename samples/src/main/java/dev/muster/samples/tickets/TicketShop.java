@@ -25,11 +25,15 @@ public final class TicketShop {
      * tickets.
      */
     public static Node.Builder nodeBuilder() {
+        return nodeBuilderWith(PaymentProvider.STAND_IN);
+    }
+
+    static Node.Builder nodeBuilderWith(PaymentProvider provider) {
         return Node.named("tickets")
                 .entity(Concert.class, Concert::new)
                 .entity(Customer.class, Customer::new)
                 .entity(Listing.class, Listing::new)
-                .entity(Order.class, Order::new)
+                .entity(Order.class, () -> new Order(provider))
                 .consumer("tickets", Concert.class, (event, sender) -> {
                     if (!event.isGap() && event.event() instanceof Concert.Sold sold) {
                         sold.seats()

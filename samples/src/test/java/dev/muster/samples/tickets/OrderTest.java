@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class OrderTest {
     private static final TreeSet<String> SEATS = new TreeSet<>(List.of("A1", "A2"));
-    private final EntityKit<Order> order = EntityKit.of(Order::new, "1");
+    private final EntityKit<Order> order = EntityKit.of(() -> new Order(PaymentProvider.STAND_IN), "1");
 
     private void hold() {
         order.ask(Order.start(new Order.Plan("ann", "jazz", SEATS, 5000)));

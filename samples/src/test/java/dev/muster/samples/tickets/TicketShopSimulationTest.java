@@ -13,6 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +72,30 @@ class TicketShopSimulationTest {
         });
 
         assertThat(buyers).containsAll(customers);
+    }
+
+    @Test
+    void a_rush_of_orders_waits_for_the_payment_provider() {
+        AtomicInteger transfers = new AtomicInteger();
+        PaymentProvider counting =
+                (key, concert, cents) -> CompletableFuture.completedFuture("" + transfers.incrementAndGet());
+        try (ApplicationKit app = ApplicationKit.of(TicketShop.nodeBuilderWith(counting), 1)) {
+            app.entity(Customer.class, "ann").await(new Customer.Deposit(100_000));
+            List<EntityRef<Order>> orders = IntStream.rangeClosed(1, 20)
+                    .mapToObj(seat -> app.entity(Order.class, "A" + seat))
+                    .toList();
+            orders.forEach(order -> order.await(Order.start(plan("ann", order.id()))));
+
+            orders.forEach(order -> order.tell(new Order.CheckOut()));
+            app.advance(Duration.ofSeconds(2));
+            int early = transfers.get();
+            app.settle();
+
+            assertThat(early).isBetween(1, 10);
+            assertThat(orders)
+                    .allMatch(order ->
+                            order.await(Order.<Order, Order.Plan>status()).phase() == Phase.DONE);
+        }
     }
 
     @Test
