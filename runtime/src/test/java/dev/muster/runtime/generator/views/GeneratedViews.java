@@ -131,7 +131,7 @@ public final class GeneratedViews implements GeneratedScenario {
         app.injectFaults();
         for (int operation = 0; operation < OPERATIONS; operation++) {
             followRelease();
-            operate(Kind.values()[random.nextInt(3)], ids.get(random.nextInt(ids.size())));
+            operate(List.of(Kind.values()).get(random.nextInt(3)), ids.get(random.nextInt(ids.size())));
             app.advance(Duration.ofMillis(random.nextInt(4) == 0 ? random.nextInt(3000) : random.nextInt(10)));
         }
         app.stopFaults();
