@@ -588,6 +588,7 @@
               dev.muster.runtime.shutdown,
               dev.muster.runtime.startup,
               dev.muster.runtime.store,
+              dev.muster.runtime.view,
               dev.muster.sharding.bridge,
               dev.muster.sharding.bridge.startup,
               dev.muster.sharding.cluster,

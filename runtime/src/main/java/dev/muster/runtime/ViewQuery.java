@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * {@link IllegalArgumentException} for any other query, with the index to add. Rows that tie are ordered by the
  * remaining fields of the index, and then by their entity ids.
  *
- * <p>A stage fails with {@link ViewUnavailable} if the view is still being built after five seconds, or its database
+ * <p>A stage fails with {@link ViewUnavailable} if the view is still being built after ten seconds, or its database
  * fails. Callbacks run on a pool where they may block.
  *
  * @param <R> the class of the rows

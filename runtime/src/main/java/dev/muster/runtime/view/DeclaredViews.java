@@ -71,6 +71,7 @@ final class DeclaredViews {
             setAssigned(view, false);
             view.setObstacle("this node has stopped");
             view.watches().close();
+            view.monitor().cancelWaits();
         }
     }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One view on one node. It answers queries from the table, whichever node fills it. Thread safe. */
 final class LocalView<R> {
-    private static final Duration MAX_WAIT_FOR_BUILD = Duration.ofSeconds(5);
+    private static final Duration MAX_WAIT_FOR_BUILD = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT_FOR_INCLUDED = Duration.ofSeconds(10);
     private static final int MAX_LISTED_FAILURES = 100;
 
@@ -139,7 +139,8 @@ final class LocalView<R> {
                 : host.platform()
                         .orTimeout(monitor.whenReady(table -> true), MAX_WAIT_FOR_BUILD)
                         .exceptionallyCompose(timeout -> failedFuture(
-                                monitor.lastFailure().map(this::storeFailed).orElseGet(this::notBuilt)));
+                                obstacle()
+ .map(why -> unavailable(why, null)).or(() -> monitor.lastFailure().map(this::storeFailed)).orElseGet(this::notBuilt)));
     }
 
     /** Loads one entity at a time, so that a query takes only one of the view's threads. */

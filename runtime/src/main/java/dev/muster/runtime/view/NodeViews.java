@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import java.util.LinkedHashMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.membership.log.OneLineLogger;
@@ -54,6 +55,7 @@ public final class NodeViews implements AutoCloseable {
 
     private final ActorSystem system;
     private final DeclaredViews views;
+    private final String owner;
 
     /** Null if the node has no place for rows, and therefore no views. */
     private final @Nullable ViewHost host;
@@ -62,9 +64,11 @@ public final class NodeViews implements AutoCloseable {
     private final Map<String, CompletableFuture<Table>> firstBuilds = new HashMap<>();
 
     /** The views whose rows are being discarded, or have been, because of a member of an earlier version. */
-    private final Map<String, CompletableFuture<?>> discards = new HashMap<>();
+    private final Map<String, Discard> discards = new HashMap<>();
 
     private volatile boolean isClosed;
+
+    private record Discard(CompletableFuture<?> result, boolean isBesideEarlierVersion) {}
 
     /**
      * Creates the views of a node whose sharding has started.
@@ -82,7 +86,12 @@ public final class NodeViews implements AutoCloseable {
         ViewStore rows = store == null ? null : openRows(system, store, database, !tables.isEmpty());
         this.host = store == null || rows == null ? null : new NodeViewHost(system, store, rows);
         tables.values().forEach(this::requireFencedWrites);
-        this.views = new DeclaredViews(tables, table -> Objects.requireNonNull(host));
+        this.owner = database == null || !hasStore
+                ? TableName.OWN_STORE
+                : TableName.ownerOf(system.settings().config().getString(NodeStore.JOURNAL_IDENTITY_KEY));
+        Map<ViewDefinition<?>, TableName> owned = new LinkedHashMap<>();
+        tables.forEach((definition, table) -> owned.put(definition, table.withOwner(owner)));
+        this.views = new DeclaredViews(owned, table -> Objects.requireNonNull(host));
     }
 
     private static @Nullable ViewStore openRows(
@@ -118,7 +127,7 @@ public final class NodeViews implements AutoCloseable {
         if (!isEmpty()) {
             assignWorkers();
         }
-        scheduleCleanUp(new ViewJanitor(host.store(), host.changeLog()));
+        scheduleCleanUp(new ViewJanitor(host.store(), host.changeLog(), owner));
     }
 
     /**
@@ -166,7 +175,6 @@ public final class NodeViews implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
-        firstBuilds.values().forEach(wait -> wait.cancel(false));
         views.close();
     }
 
@@ -208,15 +216,7 @@ public final class NodeViews implements AutoCloseable {
         for (LocalView<?> view : views.all()) {
             String name = view.tableName().view();
             boolean isChosen = chooseWorker(view.tableName(), state).equals(Optional.of(cluster.selfAddress()));
-            CompletableFuture<?> discard = discards.get(name);
-            if (discard == null ? mayMissWrites : discard.isCompletedExceptionally()) {
-                discard = view.discardRows();
-                discards.put(name, discard);
-            }
-            if (discard != null && !mayMissWrites && discard.isDone() && !discard.isCompletedExceptionally()) {
-                discards.remove(name);
-            }
-            boolean isBlocked = discards.containsKey(name);
+            boolean isBlocked = !canTrustRows(view, mayMissWrites);
             view.setObstacle(isBlocked ? EARLIER_VERSION : null);
             views.setAssigned(view, isChosen && !isBlocked);
             CompletableFuture<Table> build =
@@ -225,6 +225,25 @@ public final class NodeViews implements AutoCloseable {
                 build.cancel(false); // Waiting for this view would stop the upgrade that it needs.
             }
         }
+    }
+
+    /**
+     * Discards the rows when a member of an earlier version appears, and again when the last one has gone, because a
+     * worker that noticed it later may have begun a new table. Returns whether both are over.
+     */
+    private boolean canTrustRows(LocalView<?> view, boolean mayMissWrites) {
+        String name = view.tableName().view();
+        Discard last = discards.get(name);
+        boolean isDue = last == null
+                ? mayMissWrites
+                : last.result().isCompletedExceptionally()
+                        || (last.result().isDone() && last.isBesideEarlierVersion() != mayMissWrites);
+        if (isDue) {
+            discards.put(name, new Discard(view.discardRows(), mayMissWrites));
+        } else if (last != null && last.result().isDone() && !mayMissWrites) {
+            discards.remove(name);
+        }
+        return !discards.containsKey(name);
     }
 
     private Optional<Address> chooseWorker(TableName table, CurrentClusterState state) {

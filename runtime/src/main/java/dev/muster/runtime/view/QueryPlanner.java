@@ -1,6 +1,5 @@
 package dev.muster.runtime.view;
 
-import dev.muster.membership.wire.Pure;
 import dev.muster.persistence.view.ViewStore.Range;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,7 +13,6 @@ import java.util.stream.IntStream;
  * Finds the index that serves a query, and the ranges of its keys that contain exactly the matching rows. An index fits
  * if it starts with the {@code matched} fields in any order, and continues with the {@code ordered} ones.
  */
-@Pure
 final class QueryPlanner {
     static final int MAX_RANGES = 100;
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import java.util.Objects;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.CommittedStates.Committed;
@@ -37,6 +38,9 @@ final class RowLoader<R> {
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
     private final Map<String, Replay> replays = new LinkedHashMap<>();
 
+    /** Has an entry for each entity that is being loaded. */
+    private final Map<String, Queued> nextLoads = new HashMap<>();
+
     private final Map<String, Integer> abandonedCalls = new HashMap<>();
     private long cachedBytes;
 
@@ -60,6 +64,13 @@ final class RowLoader<R> {
 
     record Failure(String reason, @Nullable Throwable cause) {}
 
+    /** The load that follows a running one, for everyone who has asked since that began. */
+    private static final class Queued {
+        final CompletableFuture<Loaded> result = new CompletableFuture<>();
+        boolean isWanted;
+        boolean isRetry = true;
+    }
+
     RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states) {
         this.view = view;
         this.host = host;
@@ -68,11 +79,44 @@ final class RowLoader<R> {
     }
 
     /**
-     * Returns a future that completes normally within the time limit.
+     * Returns the result of a load that begins after this call. The future completes normally. Loads of one entity
+     * take turns, so a blocked function holds one thread however many queries include its entity.
      *
      * @param isRetry whether the entity is not known to have changed since its last load
      */
     CompletableFuture<Loaded> load(String entityId, boolean isRetry) {
+        CompletableFuture<Loaded> result;
+        synchronized (this) {
+            Queued next = nextLoads.get(entityId);
+            if (next != null) {
+                next.isRetry &= isRetry;
+                next.isWanted = true;
+                return next.result.copy();
+            }
+            nextLoads.put(entityId, new Queued());
+            result = new CompletableFuture<>();
+        }
+        runAndContinue(entityId, isRetry, result);
+        return result;
+    }
+
+    private void runAndContinue(String entityId, boolean isRetry, CompletableFuture<Loaded> result) {
+        CompletableFuture<?> unused = run(entityId, isRetry).thenAccept(loaded -> {
+            Queued next;
+            synchronized (this) {
+                next = Objects.requireNonNull(nextLoads.remove(entityId));
+                if (next.isWanted) {
+                    nextLoads.put(entityId, new Queued());
+                }
+            }
+            if (next.isWanted) {
+                runAndContinue(entityId, next.isRetry, next.result);
+            }
+            result.complete(loaded);
+        });
+    }
+
+    private CompletableFuture<Loaded> run(String entityId, boolean isRetry) {
         if (countAbandoned(entityId, 0) >= (isRetry ? 1 : MAX_ABANDONED_PER_ENTITY)) {
             return CompletableFuture.completedFuture(
                     Loaded.unread("An earlier attempt to compute the row is still blocked", null));

@@ -50,6 +50,10 @@ final class TableMonitor {
 
     /** Completes when a poll finds the table ready and meeting a condition. Complete the future to stop waiting. */
     synchronized CompletableFuture<Table> whenReady(Predicate<Table> condition) {
+        Table known = readyTable;
+        if (known != null && condition.test(known)) {
+            return CompletableFuture.completedFuture(known);
+        }
         Waiter waiter = new Waiter(condition, new CompletableFuture<>());
         waiters.add(waiter);
         if (!isPolling) {
@@ -57,6 +61,15 @@ final class TableMonitor {
             host.executor().execute(this::poll);
         }
         return waiter.result();
+    }
+
+    /** Ends all waits, because the node has stopped. */
+    void cancelWaits() {
+        List<Waiter> current;
+        synchronized (this) {
+            current = List.copyOf(waiters);
+        }
+        current.forEach(waiter -> waiter.result().cancel(false));
     }
 
     private void poll() {

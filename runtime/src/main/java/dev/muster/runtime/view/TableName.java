@@ -1,5 +1,7 @@
 package dev.muster.runtime.view;
 
+import java.util.HexFormat;
+import java.nio.charset.StandardCharsets;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
@@ -10,8 +12,14 @@ import java.util.List;
  * Identifies the stored rows of one definition of a view. Releases whose definitions differ have tables of their own.
  *
  * @param fingerprint see {@link ViewDefinition#fingerprint}
+ * @param owner identifies the store of the entities, because several clusters can share a database for views
  */
-public record TableName(String view, String fingerprint, String entityType) {
+public record TableName(String view, String fingerprint, String entityType, String owner) {
+    /** The owner of the tables in the same database as their entities. */
+    static final String OWN_STORE = "-";
+
+    private static final int OWNER_BYTES = 8;
+
     /** Members advertise the tables that they declare as roles with this prefix. */
     private static final String ROLE_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "view-";
 
@@ -31,19 +39,26 @@ public record TableName(String view, String fingerprint, String entityType) {
         return new TableName(
                 view.name(),
                 view.fingerprint(type + " " + CommittedStates.describeInterpretation(protocols, type)),
-                type);
+                type, OWN_STORE);
     }
 
     /** Is the inverse of {@link #text}. */
     static TableName parse(String text) {
-        int first = text.indexOf(' ');
-        int second = text.indexOf(' ', first + 1);
-        return new TableName(text.substring(0, first), text.substring(first + 1, second), text.substring(second + 1));
+        String[] parts = text.split(" ", 4);
+        return new TableName(parts[1], parts[2], parts[3], parts[0]);
+    }
+
+    static String ownerOf(String storeIdentity) {
+        return HexFormat.of().formatHex(KeyEncoding.sha256(storeIdentity.getBytes(StandardCharsets.UTF_8)), 0, OWNER_BYTES);
+    }
+
+    TableName withOwner(String newOwner) {
+        return new TableName(view, fingerprint, entityType, newOwner);
     }
 
     /** Returns the name in the store. */
     public String text() {
-        return view + " " + fingerprint + " " + entityType;
+        return String.join(" ", owner, view, fingerprint, entityType);
     }
 
     /** Returns the role of the members that declare this table. */

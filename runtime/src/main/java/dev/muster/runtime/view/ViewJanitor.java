@@ -23,10 +23,12 @@ final class ViewJanitor {
 
     private final ViewStore store;
     private final ChangeLog changeLog;
+    private final String owner;
     private volatile Set<Long> undeclaredTables = Set.of();
 
-    ViewJanitor(ViewStore store, ChangeLog changeLog) {
+    ViewJanitor(ViewStore store, ChangeLog changeLog, String owner) {
         this.store = store;
+        this.owner = owner;
         this.changeLog = changeLog;
     }
 
@@ -39,6 +41,9 @@ final class ViewJanitor {
         Set<String> followedTypes = new HashSet<>();
         CompletableFuture<?> work = completedFuture(true);
         for (Table table : tables) {
+            if (!table.name().startsWith(owner + " ")) {
+                continue;
+            }
             TableName name = TableName.parse(table.name());
             if (!isDeclared.test(name)) {
                 undeclared.add(table.id());
