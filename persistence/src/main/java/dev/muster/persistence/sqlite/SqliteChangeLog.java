@@ -82,12 +82,6 @@ final class SqliteChangeLog implements ChangeLog {
                         : new Offset(0, -1));
     }
 
-    @Override
-    public CompletableFuture<?> whenReadsAreDurable() {
-        return file.read(db -> ChangeTable.exists(db) ? ChangeTable.highestOrdinal(db) : 0)
-                .thenCompose(ordinal -> walSync.whenSynced(ordinal, true));
-    }
-
     /** A followed type needs no pruning, because it has only one row for each entity. */
     @Override
     public CompletableFuture<?> prune(Set<String> followedTypes) {

@@ -56,14 +56,6 @@ public interface ChangeLog {
     Feed follow(String entityType, IdSource source, String offset);
 
     /**
-     * Completes when all that this node has read of followed types survives a power failure. Reported changes always
-     * do, but a later read can return a newer version, whose number would be used again if it were lost.
-     */
-    default CompletableFuture<?> whenReadsAreDurable() {
-        return CompletableFuture.completedFuture(true);
-    }
-
-    /**
      * Deletes the records of changes that are no longer needed. Is called every few minutes, by any node.
      *
      * @param followedTypes the types that have views; the store may stop recording the others, and then rejects their

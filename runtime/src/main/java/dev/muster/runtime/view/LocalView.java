@@ -138,9 +138,10 @@ final class LocalView<R> {
                 ? completedFuture(known)
                 : host.platform()
                         .orTimeout(monitor.whenReady(table -> true), MAX_WAIT_FOR_BUILD)
-                        .exceptionallyCompose(timeout -> failedFuture(
-                                obstacle()
- .map(why -> unavailable(why, null)).or(() -> monitor.lastFailure().map(this::storeFailed)).orElseGet(this::notBuilt)));
+                        .exceptionallyCompose(timeout -> failedFuture(obstacle()
+                                .map(why -> unavailable(why, null))
+                                .or(() -> monitor.lastFailure().map(this::storeFailed))
+                                .orElseGet(this::notBuilt)));
     }
 
     /** Loads one entity at a time, so that a query takes only one of the view's threads. */

@@ -106,8 +106,8 @@ record RowField<R>(String name, Class<?> type, View.Field<R, ?> accessor) {
     byte[] encode(@Nullable Object value) {
         Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
         if (content != null && !type.isInstance(content)) {
-            throw new IllegalArgumentException("a value of the field [" + name + "] must have the type " + type.getSimpleName()
-                    + ", had " + content.getClass().getSimpleName());
+            throw new IllegalArgumentException("a value of the field [" + name + "] must have the type "
+                    + type.getSimpleName() + ", had " + content.getClass().getSimpleName());
         }
         return KeyEncoding.encode(content);
     }

@@ -1,6 +1,5 @@
 package dev.muster.runtime.view;
 
-import java.util.Objects;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.CommittedStates.Committed;
@@ -10,6 +9,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,11 +1,11 @@
 package dev.muster.runtime.view;
 
-import java.util.HexFormat;
-import java.nio.charset.StandardCharsets;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.CommittedStates;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -39,7 +39,8 @@ public record TableName(String view, String fingerprint, String entityType, Stri
         return new TableName(
                 view.name(),
                 view.fingerprint(type + " " + CommittedStates.describeInterpretation(protocols, type)),
-                type, OWN_STORE);
+                type,
+                OWN_STORE);
     }
 
     /** Is the inverse of {@link #text}. */
@@ -49,7 +50,8 @@ public record TableName(String view, String fingerprint, String entityType, Stri
     }
 
     static String ownerOf(String storeIdentity) {
-        return HexFormat.of().formatHex(KeyEncoding.sha256(storeIdentity.getBytes(StandardCharsets.UTF_8)), 0, OWNER_BYTES);
+        return HexFormat.of()
+                .formatHex(KeyEncoding.sha256(storeIdentity.getBytes(StandardCharsets.UTF_8)), 0, OWNER_BYTES);
     }
 
     TableName withOwner(String newOwner) {

@@ -26,10 +26,17 @@ class KeyEncodingTest {
                 List.of("", "\0", "\0\0", "A", "a", "a\0", "ab", LONG, LONG + "a", "y", "é", "\uFFFF", "😀"),
                 List.of(Long.MIN_VALUE, -1L, 0L, 255L, 256L, Long.MAX_VALUE),
                 List.of(Double.NEGATIVE_INFINITY, -2.5, -Double.MIN_VALUE, 0.0, 1e-9, Double.MAX_VALUE, Double.NaN),
-                Stream.of("-1e30", "-10.5", "-10", "-9.99", "-0.01", "0", "1e-30", "0.1", "0.11", "1", "9.9", "10", "1e30")
+                Stream.of(
+                                "-1e30", "-10.5", "-10", "-9.99", "-0.01", "0", "1e-30", "0.1", "0.11", "1", "9.9",
+                                "10", "1e30")
                         .map(BigDecimal::new)
                         .toList(),
-                List.of(Instant.MIN, Instant.EPOCH.minusNanos(1), Instant.EPOCH, Instant.EPOCH.plusNanos(1), Instant.MAX),
+                List.of(
+                        Instant.MIN,
+                        Instant.EPOCH.minusNanos(1),
+                        Instant.EPOCH,
+                        Instant.EPOCH.plusNanos(1),
+                        Instant.MAX),
                 List.of(Duration.ofNanos(-1), Duration.ZERO, Duration.ofDays(1)),
                 List.of(LocalDate.MIN, LocalDate.EPOCH, LocalDate.MAX),
                 List.of(new UUID(0, 1), new UUID(0, -1), new UUID(1, 0), new UUID(-1, 0)),

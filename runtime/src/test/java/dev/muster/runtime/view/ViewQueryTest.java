@@ -30,7 +30,8 @@ import org.junit.jupiter.api.Test;
 
 class ViewQueryTest {
     private static final List<String> TEXTS = List.of("", "a", "a%", "a\0b", "ab", "B", "'; DROP TABLE x; --", "é");
-    private static final View<Item> ITEMS = View.ofState("items", Holder.class, Item.class, (id, item) -> Optional.of(item))
+    private static final View<Item> ITEMS = View.ofState(
+                    "items", Holder.class, Item.class, (id, item) -> Optional.of(item))
             .index(Item::owner, Item::size, Item::rank)
             .index(Item::rank);
 
@@ -85,13 +86,22 @@ class ViewQueryTest {
                 byRank,
                 Item::rank);
         check(
-                all.where(Item::owner).in(some).where(Item::size).above(-2).where(Item::size).atMost(1),
+                all.where(Item::owner)
+                        .in(some)
+                        .where(Item::size)
+                        .above(-2)
+                        .where(Item::size)
+                        .atMost(1),
                 item -> some.contains(item.owner()) && item.size() > -2 && item.size() <= 1,
                 bySize,
                 Item::size);
         check(all.where(Item::rank).isAbsent(), item -> item.rank().isEmpty(), byRank, Item::rank);
         check(all.where(Item::rank).below(Optional.of(1L)), item -> item.rank().orElse(9L) < 1, byRank, Item::rank);
-        check(all.where(Item::rank).atLeast(Optional.of(0L)), item -> item.rank().orElse(-9L) >= 0, byRank, Item::rank);
+        check(
+                all.where(Item::rank).atLeast(Optional.of(0L)),
+                item -> item.rank().orElse(-9L) >= 0,
+                byRank,
+                Item::rank);
         check(
                 all.where(Item::rank).atLeast(Optional.of(2L)).where(Item::rank).below(Optional.of(0L)),
                 item -> false,
@@ -128,17 +138,23 @@ class ViewQueryTest {
     @Test
     void a_query_without_a_suitable_index_is_refused_with_the_line_to_add() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> all.where(Item::size).is(1).ascending(Item::owner).page(1))
+                .isThrownBy(
+                        () -> all.where(Item::size).is(1).ascending(Item::owner).page(1))
                 .withMessageEndingWith(".index(Item::size, Item::owner)");
     }
 
     @Test
     void a_query_that_no_index_could_serve_says_why() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> all.where(Item::size).above(1).ascending(Item::owner).page(1))
+                .isThrownBy(() ->
+                        all.where(Item::size).above(1).ascending(Item::owner).page(1))
                 .withMessageContaining("sort by [size] first");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> all.where(Item::size).above(1).where(Item::owner).above("a").count())
+                .isThrownBy(() -> all.where(Item::size)
+                        .above(1)
+                        .where(Item::owner)
+                        .above("a")
+                        .count())
                 .withMessageContaining("a range on only one field");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> all.ascending(Item::owner).descending(Item::size))
@@ -177,7 +193,11 @@ class ViewQueryTest {
 
         app.switchTo(application().view(changed));
 
-        assertThat(app.await(app.view(changed).ascending(Item::owner).after(token).page(5)).ids())
+        assertThat(app.await(app.view(changed)
+                                .ascending(Item::owner)
+                                .after(token)
+                                .page(5))
+                        .ids())
                 .containsExactly("2");
     }
 
@@ -198,7 +218,10 @@ class ViewQueryTest {
     void a_named_field_is_the_same_as_its_method_reference() {
         put("1", item("a"));
 
-        assertThat(app.await(all.where(View.Field.named("owner")).is("a").including("1").count()))
+        assertThat(app.await(all.where(View.Field.named("owner"))
+                        .is("a")
+                        .including("1")
+                        .count()))
                 .isEqualTo(1);
     }
 
@@ -222,7 +245,8 @@ class ViewQueryTest {
     void a_watch_publishes_only_when_its_page_changes() {
         put("1", item("a"));
         app.await(all.including("1").count());
-        Collected<ViewPage<Item>> pages = app.collect(all.where(Item::owner).is("a").watch(5));
+        Collected<ViewPage<Item>> pages =
+                app.collect(all.where(Item::owner).is("a").watch(5));
         app.settle();
 
         put("2", item("b"));
