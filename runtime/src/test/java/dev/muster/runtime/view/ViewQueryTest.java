@@ -72,7 +72,7 @@ class ViewQueryTest {
         Comparator<Item> byOwner = Comparator.comparing(Item::owner).thenComparing(bySize);
         List<String> some = List.of("a", "ab", "a\0b", "nobody");
 
-        check(all, item -> true, (left, right) -> 0, null);
+        check(all, item -> true, Comparator.comparing(item -> 0), null);
         check(all, item -> true, byOwner, Item::owner);
         check(all.where(Item::owner).is("a%"), item -> item.owner().equals("a%"), bySize, Item::size);
         check(all.where(Item::owner).in(some), item -> some.contains(item.owner()), bySize, Item::size);
