@@ -63,7 +63,7 @@ class LargeClusterRun {
     private static final int LOAD_SAMPLES = 10;
 
     /**
-     * With the timings of the {@code lan} profile, two processors are saturated by about 14 idle nodes. These values
+     * With the timings of the {@code lan} profile, two processors are saturated by about 13 idle nodes. These values
      * reduce the periodic messages and thread wake-ups, and keep retries from adding to the load of a busy machine.
      */
     private static final Map<String, String> SLOW_TIMINGS = Map.ofEntries(
