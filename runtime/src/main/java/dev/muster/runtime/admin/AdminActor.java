@@ -4,8 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.dispatch.Dispatchers;
 
@@ -21,9 +25,9 @@ final class AdminActor extends AbstractActor {
     /** Leaves room to spare in an Artery frame. */
     static final int MAX_REPLY_BYTES = 200_000;
 
-    private final Function<JsonNode, List<? extends Record>> queryHandler;
+    private final Function<JsonNode, CompletionStage<List<? extends Record>>> queryHandler;
 
-    private AdminActor(Function<JsonNode, List<? extends Record>> queryHandler) {
+    private AdminActor(Function<JsonNode, CompletionStage<List<? extends Record>>> queryHandler) {
         this.queryHandler = queryHandler;
     }
 
@@ -31,26 +35,31 @@ final class AdminActor extends AbstractActor {
      * The actor uses the blocking dispatcher, because a status query runs the application's readiness checks, which
      * must not occupy entity threads.
      */
-    static Props props(Function<JsonNode, List<? extends Record>> queryHandler) {
+    static Props props(Function<JsonNode, CompletionStage<List<? extends Record>>> queryHandler) {
         return Props.create(AdminActor.class, () -> new AdminActor(queryHandler))
                 .withDispatcher(Dispatchers.DefaultBlockingDispatcherId());
     }
 
     @Override
     public Receive createReceive() {
-        return receiveBuilder()
-                .match(byte[].class, query -> getSender().tell(AdminJson.toBytes(handleQuery(query)), getSelf()))
-                .build();
+        return receiveBuilder().match(byte[].class, this::onQuery).build();
     }
 
-    private ObjectNode handleQuery(byte[] query) {
-        try {
-            return buildReply(queryHandler.apply(AdminJson.parse(query)));
-        } catch (AdminRequestException rejection) {
-            return AdminJson.newObject().put("problem", rejection.getMessage());
-        } catch (RuntimeException failure) {
-            return AdminJson.newObject().put("problem", "failed: " + failure);
-        }
+    /** A query that waits for the store does not delay the others. */
+    private void onQuery(byte[] query) {
+        ActorRef sender = getSender();
+        ActorRef self = getSelf();
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(query)
+                .thenCompose(bytes -> queryHandler.apply(AdminJson.parse(bytes)))
+                .thenApply(AdminActor::buildReply)
+                .exceptionally(AdminActor::buildProblemReply)
+                .thenAccept(reply -> sender.tell(AdminJson.toBytes(reply), self));
+    }
+
+    private static ObjectNode buildProblemReply(Throwable wrapped) {
+        Throwable failure = Objects.requireNonNullElse(wrapped.getCause(), wrapped);
+        return AdminJson.newObject()
+                .put("problem", failure instanceof AdminRequestException ? failure.getMessage() : "failed: " + failure);
     }
 
     /**

@@ -16,6 +16,7 @@ public final class AdminReports {
     private final ConsumerEndpoints consumers;
     private final MessageEndpoints messages;
     private final WorkflowEndpoints workflows;
+    private final ViewEndpoints views;
     private final AdminRoutes routes;
     private final MemberQueryClient queryClient;
 
@@ -25,6 +26,7 @@ public final class AdminReports {
         this.consumers = new ConsumerEndpoints(node);
         this.messages = new MessageEndpoints(node, types);
         this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node));
+        this.views = new ViewEndpoints(node);
         this.routes = new AdminRoutes(node, types);
         this.queryClient = new MemberQueryClient(node.system());
     }
@@ -37,6 +39,11 @@ public final class AdminReports {
     /** Returns the response of {@code /muster/consumers}. */
     public JsonNode queryConsumers() {
         return AdminJson.toTree(consumers.listConsumers(UNFILTERED));
+    }
+
+    /** Returns the response of {@code /muster/views}. */
+    public JsonNode queryViews() {
+        return AdminJson.toTree(views.listViews());
     }
 
     /** Returns the response of {@code /muster/messages}. */

@@ -3,6 +3,7 @@ package dev.muster.runtime.admin;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.view.NodeViews;
 import dev.muster.runtime.web.Handler;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebRequest;
@@ -37,8 +38,8 @@ public final class AdminRoutes {
      * or not it has a web server.
      */
     public static void startQueryActor(
-            Node node, Sharding sharding, NodeLease lease, List<EntityType<?>> types, String version) {
-        MemberQueryHandler queryHandler = new MemberQueryHandler(node, sharding, lease, types, version);
+            Node node, Sharding sharding, NodeLease lease, NodeViews views, List<EntityType<?>> types, String version) {
+        MemberQueryHandler queryHandler = new MemberQueryHandler(node, sharding, lease, views, types, version);
         ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
         system.systemActorOf(AdminActor.props(queryHandler::handle), AdminActor.NAME);
         system.registerOnTermination((Runnable) node.membership().onDecision(queryHandler::recordDecision)::close);
@@ -72,6 +73,7 @@ public final class AdminRoutes {
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));
         addConsumerRoutes(routes);
+        addViewRoutes(routes);
         addWorkflowRoutes(routes, reads);
     }
 
@@ -96,6 +98,14 @@ public final class AdminRoutes {
                 .post("/muster/consumers/resume", jsonHandler(consumers::resume))
                 .post("/muster/consumers/reset", jsonHandler(consumers::reset))
                 .post("/muster/consumers/skip", jsonHandler(consumers::skip));
+    }
+
+    private void addViewRoutes(Routes routes) {
+        ViewEndpoints views = new ViewEndpoints(node);
+        routes.withToken()
+                .get("/muster/views", jsonHandler(request -> views.listViews()))
+                .get("/muster/views/failures", jsonHandler(views::listFailures))
+                .post("/muster/views/rebuild", jsonHandler(views::rebuild));
     }
 
     Handler jsonHandler(Function<WebRequest, Record> endpoint) {

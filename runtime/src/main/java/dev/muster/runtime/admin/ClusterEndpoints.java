@@ -35,14 +35,15 @@ final class ClusterEndpoints {
     private final Node node;
     private final List<EntityType<?>> types;
     private final MemberQueryClient queryClient;
+    private final ViewEndpoints views;
 
     /**
      * The response of {@code /muster/status}.
      *
      * @param healthy whether every member is reachable, and every member that supports admin queries has reported that
      *     it is ready
-     * @param needsAttention whether a member reports a stuck workflow, a stalled consumer or an overdue message. This
-     *     does not affect {@code healthy}, on which rolling restarts wait
+     * @param needsAttention whether a member reports a stuck workflow, a stalled consumer or an overdue message, or a
+     *     view has a problem. This does not affect {@code healthy}, on which rolling restarts wait
      */
     record ClusterStatus(
             String cluster,
@@ -50,6 +51,7 @@ final class ClusterEndpoints {
             boolean healthy,
             boolean needsAttention,
             List<String> unreachable,
+            List<ViewEndpoints.ViewProblems> viewProblems,
             List<JsonNode> rows,
             List<MissingMember> missing) {}
 
@@ -80,6 +82,7 @@ final class ClusterEndpoints {
         this.node = node;
         this.types = types;
         this.queryClient = new MemberQueryClient(node.system());
+        this.views = new ViewEndpoints(node);
     }
 
     ClusterStatus queryStatus() {
@@ -93,12 +96,14 @@ final class ClusterEndpoints {
                         .allMatch(MemberQueryClient.EARLIER_RELEASE_REASON::equals)
                 && queryResult.rows().stream().allMatch(row -> row.path("ready").asBoolean())
                 && unreachable.isEmpty();
+        List<ViewEndpoints.ViewProblems> viewProblems = views.findProblems(queryResult.missing());
         return new ClusterStatus(
                 node.settings().clusterName(),
                 node.self().node().address(),
                 isHealthy,
-                queryResult.rows().stream().anyMatch(ClusterEndpoints::needsAttention),
+                !viewProblems.isEmpty() || queryResult.rows().stream().anyMatch(ClusterEndpoints::needsAttention),
                 unreachable,
+                viewProblems,
                 queryResult.rows(),
                 queryResult.missing());
     }

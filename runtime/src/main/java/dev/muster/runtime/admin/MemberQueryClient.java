@@ -9,9 +9,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.RootActorPath;
@@ -65,9 +67,14 @@ final class MemberQueryClient {
 
     /** Queries the members that match {@code filter}. Blocks until all have replied or timed out. */
     QueryResult queryMatching(Predicate<NodeId> filter, ObjectNode query) {
+        return queryMembers((node, roles) -> filter.test(node), query);
+    }
+
+    /** Queries the members whose id and roles match {@code filter}. Blocks until all have replied or timed out. */
+    QueryResult queryMembers(BiPredicate<NodeId, Set<String>> filter, ObjectNode query) {
         SortedMap<NodeId, CompletableFuture<JsonNode>> replies = new TreeMap<>();
         knownMembers().forEach((node, member) -> {
-            if (filter.test(node)) {
+            if (filter.test(node, member.getRoles())) {
                 replies.put(node, queryMember(member, query.deepCopy().put("uid", AdminViews.formatUid(node))));
             }
         });

@@ -10,6 +10,7 @@ import dev.muster.runtime.consumer.ConsumerAdmin;
 import dev.muster.runtime.coordination.OpenClaim;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.overload.OverloadCounts;
+import dev.muster.runtime.view.NodeViews;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
@@ -23,6 +24,8 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
@@ -36,6 +39,7 @@ final class MemberQueryHandler {
     private final Node node;
     private final Sharding sharding;
     private final NodeLease lease;
+    private final NodeViews views;
     private final List<EntityType<?>> types;
     private final String version;
 
@@ -62,10 +66,12 @@ final class MemberQueryHandler {
 
     record TimedDecisionRow(String at, String ground, List<String> victims, String strategy, String sentence) {}
 
-    MemberQueryHandler(Node node, Sharding sharding, NodeLease lease, List<EntityType<?>> types, String version) {
+    MemberQueryHandler(
+            Node node, Sharding sharding, NodeLease lease, NodeViews views, List<EntityType<?>> types, String version) {
         this.node = node;
         this.sharding = sharding;
         this.lease = lease;
+        this.views = views;
         this.types = types;
         this.version = version;
     }
@@ -83,10 +89,18 @@ final class MemberQueryHandler {
     }
 
     /** Returns the rows for a query. The most important rows come first, because the reply may be truncated. */
-    List<? extends Record> handle(JsonNode query) {
+    CompletionStage<List<? extends Record>> handle(JsonNode query) {
         if (!query.path("uid").asText().equals(AdminViews.formatUid(node.self().node()))) {
             throw new AdminRequestException(409, "has stopped, and another process runs at its address");
         }
+        return switch (query.path("ask").asText()) {
+            case ViewRows.FAILURES_QUERY -> ViewRows.listFailures(views, query);
+            case ViewRows.REBUILD_QUERY -> ViewRows.rebuild(views, query);
+            default -> CompletableFuture.completedFuture(handleSynchronously(query));
+        };
+    }
+
+    private List<? extends Record> handleSynchronously(JsonNode query) {
         List<EntityType<?>> selectedTypes = types.stream()
                 .filter(type -> !query.has("type")
                         || type.name().equals(query.path("type").asText()))
@@ -105,6 +119,7 @@ final class MemberQueryHandler {
             case MessageEndpoints.RETRY_QUERY, MessageEndpoints.DISCARD_QUERY ->
                 MessageEndpoints.repairLocal(node, query);
             case SubscriptionRows.QUERY -> SubscriptionRows.listLocal(node.system());
+            case ViewRows.LIST_QUERY -> ViewRows.listLocal(views);
             case "decisions" -> listDecisions();
             case "log" ->
                 List.of(LogLevels.setLevel(

@@ -27,17 +27,18 @@ import java.util.stream.Collectors;
  */
 public final class ConsoleRoutes {
     private static final String JAVASCRIPT_TYPE = "text/javascript; charset=utf-8";
-    private static final Map<String, String> MEDIA_TYPE_BY_FILE = Map.of(
-            "console.css", "text/css; charset=utf-8",
-            "elements.js", JAVASCRIPT_TYPE,
-            "views.js", JAVASCRIPT_TYPE,
-            "problems.js", JAVASCRIPT_TYPE,
-            "subscriptions.js", JAVASCRIPT_TYPE,
-            "layout.js", JAVASCRIPT_TYPE,
-            "graph.js", JAVASCRIPT_TYPE,
-            "workflow.js", JAVASCRIPT_TYPE,
-            "connection.js", JAVASCRIPT_TYPE,
-            "icon.svg", "image/svg+xml");
+    private static final Map<String, String> MEDIA_TYPE_BY_FILE = Map.ofEntries(
+            Map.entry("console.css", "text/css; charset=utf-8"),
+            Map.entry("elements.js", JAVASCRIPT_TYPE),
+            Map.entry("views.js", JAVASCRIPT_TYPE),
+            Map.entry("problems.js", JAVASCRIPT_TYPE),
+            Map.entry("subscriptions.js", JAVASCRIPT_TYPE),
+            Map.entry("entity-views.js", JAVASCRIPT_TYPE),
+            Map.entry("layout.js", JAVASCRIPT_TYPE),
+            Map.entry("graph.js", JAVASCRIPT_TYPE),
+            Map.entry("workflow.js", JAVASCRIPT_TYPE),
+            Map.entry("connection.js", JAVASCRIPT_TYPE),
+            Map.entry("icon.svg", "image/svg+xml"));
 
     /**
      * Pages from the same origin or from this machine may embed the console in a frame. That is safe because the
@@ -88,6 +89,7 @@ public final class ConsoleRoutes {
                 routes,
                 "overdue-messages",
                 () -> ProblemReport.ofOverdueMessages(reports.queryOverdueMessages(), workflowTypes));
+        addReportRoutes(routes, "views", () -> ViewsReport.of(reports.queryViews()));
         addReportRoutes(routes, "subscriptions", () -> SubscriptionReport.of(reports.querySubscriptions()));
         routes.withToken()
                 .get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()))

@@ -16,6 +16,7 @@ import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.join.NodeCertificates;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.view.ViewReport;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
@@ -35,6 +36,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Collects one snapshot of a node's metrics. A name that ends in {@code _total} denotes a counter. Label values must
@@ -105,6 +108,7 @@ public final class NodeMetrics {
                 "Erasures that a consumer on this node has handled.",
                 "consumer",
                 node.consumers().erasureCountsByConsumer());
+        addViewMetrics(node.views().reports());
         addJournalMetrics(JournalMetrics.of(node.system()));
         addJournalSize();
         add(
@@ -318,6 +322,53 @@ public final class NodeMetrics {
                 "muster_delivery_held",
                 "Messages buffered on this node until the owner of their shard is known.",
                 counters.held());
+    }
+
+    private void addViewMetrics(List<ViewReport> views) {
+        add(
+                "muster_view_lag_seconds",
+                "How long the oldest change that is not in the rows of a view has been waiting.",
+                "view",
+                byView(views, view -> toSeconds(view.lag())));
+        add(
+                "muster_view_failed_entities",
+                "Entities whose row in a view could not be computed.",
+                "view",
+                byView(views, ViewReport::failedEntities));
+        add(
+                "muster_view_building",
+                "1 while this node knows that a view is being built and answers no queries.",
+                "view",
+                byView(views, view -> view.isBuilding() ? 1 : 0));
+        add(
+                "muster_view_worker",
+                "1 while this node runs the worker that keeps the rows of a view current.",
+                "view",
+                byView(views, view -> view.hasWorker() ? 1 : 0));
+        add(
+                "muster_view_worker_failing",
+                "1 while the worker of a view on this node is failing or cannot start.",
+                "view",
+                byView(views, view -> view.failure().isPresent() ? 1 : 0));
+        add(
+                "muster_view_written_rows_total",
+                "Rows that the worker of a view on this node has written or removed.",
+                "view",
+                byView(views, ViewReport::rowsWritten));
+        add(
+                "muster_view_failures_total",
+                "Failed attempts of this node to compute a row of a view.",
+                "view",
+                byView(views, ViewReport::failedAttempts));
+        add(
+                "muster_view_subscribers",
+                "Subscribers of the pages of a view on this node.",
+                "view",
+                byView(views, ViewReport::subscribers));
+    }
+
+    private static Map<String, Number> byView(List<ViewReport> views, Function<ViewReport, Number> value) {
+        return views.stream().collect(Collectors.toMap(view -> view.table().view(), value));
     }
 
     private void addJournalMetrics(JournalMetrics metrics) {

@@ -12,6 +12,7 @@ import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.runtime.view.NodeViews;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.NodeRoutes;
 import dev.muster.runtime.web.Pages;
@@ -73,11 +74,11 @@ public final class NodePages {
     }
 
     /** Starts the actor for admin queries from other members, and the built-in web server if it is enabled. */
-    public void start(Node node, ResourceStack resources) throws IOException {
+    public void start(Node node, NodeViews views, ResourceStack resources) throws IOException {
         Set<String> hostedNames = sharding.localShards().keySet();
         List<EntityType<?>> hosted =
                 types.stream().filter(type -> hostedNames.contains(type.name())).toList();
-        AdminRoutes.startQueryActor(node, sharding, lease, hosted, MusterVersion.current());
+        AdminRoutes.startQueryActor(node, sharding, lease, views, hosted, MusterVersion.current());
         NodeSettings.Web settings = node.settings().web();
         if (settings.port() < 0) {
             return;

@@ -354,7 +354,7 @@ public final class NodeStartup {
 
     private void startWebServer(Node node) {
         try {
-            components.pages().start(node, resources);
+            components.pages().start(node, components.views(), resources);
         } catch (IOException e) {
             NodeSettings.Web web = plan.settings().web();
             throw StartupPlan.bindFailure("muster.web-port", web.host(), web.port(), e);

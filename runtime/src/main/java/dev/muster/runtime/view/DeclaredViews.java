@@ -61,6 +61,14 @@ final class DeclaredViews {
         }
     }
 
+    /** Replaces the worker of a view, if this node runs one. */
+    synchronized void restartWorker(LocalView<?> view) {
+        if (workerOf(view).isPresent()) {
+            setAssigned(view, false);
+            setAssigned(view, true);
+        }
+    }
+
     synchronized Optional<ViewWorker> workerOf(LocalView<?> view) {
         return Optional.ofNullable(workers.get(view.definition().name()));
     }

@@ -66,6 +66,12 @@ public final class NodeViews implements AutoCloseable {
     /** The views whose rows are being discarded, or have been, because of a member of an earlier version. */
     private final Map<String, Discard> discards = new HashMap<>();
 
+    /** The wait for the last rebuild of each view that was requested on this node. */
+    private final Map<String, CompletableFuture<Table>> rebuilds = new HashMap<>();
+
+    /** When this node first saw each view that is being built in that state. */
+    private final Map<String, Long> buildStartNanos = new HashMap<>();
+
     private volatile boolean isClosed;
 
     private record Discard(CompletableFuture<?> result, boolean isBesideEarlierVersion) {}
@@ -144,9 +150,21 @@ public final class NodeViews implements AutoCloseable {
         return views.require(name).status();
     }
 
-    /** Discards the rows of the view with a name, which is unavailable until it has been built again. */
+    /**
+     * Discards the rows of the view with a name, which is unavailable until it has been built again. Call this on the
+     * node that runs the worker, because a worker on another node notices it only when it next commits.
+     */
     public CompletionStage<?> rebuild(String name) {
-        return views.require(name).discardRows();
+        LocalView<?> view = views.require(name);
+        return view.discardRows()
+                .thenRunAsync(() -> beginRebuild(view), view.host().executor());
+    }
+
+    private synchronized void beginRebuild(LocalView<?> view) {
+        if (!isClosed) {
+            rebuilds.put(view.tableName().view(), view.monitor().whenReady(table -> true));
+            views.restartWorker(view);
+        }
     }
 
     public boolean isEmpty() {
@@ -183,17 +201,28 @@ public final class NodeViews implements AutoCloseable {
         return build != null && build.isDone();
     }
 
+    private boolean isBuilding(LocalView<?> view) {
+        CompletableFuture<Table> rebuild = rebuilds.get(view.tableName().view());
+        return view.obstacle().isPresent()
+                || !views.workerOf(view)
+                        .flatMap(ViewWorker::filler)
+                        .map(filler -> filler.table().progress().isReady())
+                        .orElseGet(() -> hasBeenBuilt(view) && (rebuild == null || rebuild.isDone()));
+    }
+
     private ViewReport report(LocalView<?> view) {
         Optional<ViewWorker> worker = views.workerOf(view);
         Optional<Table> table = worker.flatMap(ViewWorker::filler).map(TableFiller::table);
         Duration lag = worker.map(ViewWorker::lag).orElse(Duration.ZERO);
         Duration stall =
                 worker.isPresent() && EventLog.of(system) instanceof ConsumerLog log ? log.stalledFor() : Duration.ZERO;
+        long nowNanos = System.nanoTime();
         return new ViewReport(
                 view.tableName(),
                 worker.isPresent(),
-                view.obstacle().isPresent()
-                        || !table.map(known -> known.progress().isReady()).orElseGet(() -> hasBeenBuilt(view)),
+                isBuilding(view),
+                Duration.ofNanos(
+                        nowNanos - buildStartNanos.getOrDefault(view.tableName().view(), nowNanos)),
                 lag.compareTo(stall) >= 0 ? lag : stall,
                 table.map(Table::problemCount).orElse(0L),
                 view.obstacle().or(() -> worker.flatMap(ViewWorker::failure)),
@@ -223,6 +252,11 @@ public final class NodeViews implements AutoCloseable {
                     firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
             if (isBlocked) {
                 build.cancel(false); // Waiting for this view would stop the upgrade that it needs.
+            }
+            if (isBuilding(view)) {
+                buildStartNanos.putIfAbsent(name, System.nanoTime());
+            } else {
+                buildStartNanos.remove(name);
             }
         }
     }

@@ -58,6 +58,11 @@ public record TableName(String view, String fingerprint, String entityType, Stri
         return new TableName(view, fingerprint, entityType, newOwner);
     }
 
+    /** Returns whether a member's role is that of some table. */
+    public static boolean isRole(String role) {
+        return role.startsWith(ROLE_PREFIX);
+    }
+
     /** Returns the name in the store. */
     public String text() {
         return String.join(" ", owner, view, fingerprint, entityType);

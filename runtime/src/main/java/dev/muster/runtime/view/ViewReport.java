@@ -9,6 +9,7 @@ import java.util.Optional;
  *
  * @param hasWorker whether this node keeps the rows current
  * @param isBuilding whether this node knows that the view cannot answer queries yet
+ * @param buildingFor for how long this node has known that
  * @param lag for how long the oldest change that is not in the rows may have been waiting
  * @param failure why the worker makes no progress
  * @param rowsWritten since this node started
@@ -19,6 +20,7 @@ public record ViewReport(
         TableName table,
         boolean hasWorker,
         boolean isBuilding,
+        Duration buildingFor,
         Duration lag,
         long failedEntities,
         Optional<String> failure,

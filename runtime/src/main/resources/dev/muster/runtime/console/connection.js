@@ -34,6 +34,7 @@ function reconnect() {
     receiveUpdates(subscription.signal);
     watchProblems(subscription.signal);
     watchSubscriptions(subscription.signal);
+    watchEntityViews(subscription.signal);
   }
   watchWorkflow();
 }

@@ -30,7 +30,7 @@ function showState(state) {
 
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
-  ["hot", "subscriptions", "topics", "timeline"].forEach((id) => setChildren(id, []));
+  ["hot", "subscriptions", "topics", "timeline", "views-problems"].forEach((id) => setChildren(id, []));
   hideProblems();
   hideWorkflows();
 }

@@ -9,6 +9,7 @@ import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -96,7 +97,8 @@ class MemberQueryClientTest {
                 pekko.actor.provider = cluster
                 pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
                 pekko.cluster.roles = ["%s"]""".formatted(role)));
-        ((ExtendedActorSystem) kit.system().classicSystem()).systemActorOf(AdminActor.props(answers), AdminActor.NAME);
+        ((ExtendedActorSystem) kit.system().classicSystem())
+                .systemActorOf(AdminActor.props(answers.andThen(CompletableFuture::completedFuture)), AdminActor.NAME);
         return new MemberQueryClient(kit.system());
     }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,7 +24,8 @@ final class ClusterCommands {
     @Command(
             name = "status",
             description = "Shows whether every member is up and ready, and exits with 1 if not. Also reports stuck "
-                    + "workflows, stalled consumers, overdue messages and the use of the memory budget.")
+                    + "workflows, stalled consumers, overdue messages, problems of views and the use of the memory "
+                    + "budget.")
     static final class StatusCommand extends Subcommand {
         private static final List<Column> COLUMNS = List.of(
                 MEMBER,
@@ -55,7 +57,8 @@ final class ClusterCommands {
         @Option(
                 names = "--strict",
                 description =
-                        "Also exits with 1 if a workflow is stuck, a consumer is stalled or a message is overdue.")
+                        "Also exits with 1 if a workflow is stuck, a consumer is stalled, a message is overdue or a "
+                                + "view has a problem.")
         private boolean isStrict;
 
         /** A count in each member's row, and the command that shows the details. */
@@ -74,8 +77,11 @@ final class ClusterCommands {
         CtlExitCode run(Ctl ctl) {
             JsonNode status = ctl.send(CtlRequest.get("status"), "healthy");
             JsonNode rows = status.path("rows");
-            List<String> problems = PROBLEMS.stream()
-                    .flatMap(problem -> problem.describe(rows).stream())
+            List<String> problems = Stream.concat(
+                            PROBLEMS.stream().flatMap(problem -> problem.describe(rows).stream()),
+                            status.path("viewProblems")
+                                    .valueStream()
+                                    .map(view -> ViewsCommand.describeProblems(view) + "; run: muster ctl views"))
                     .toList();
             CtlExitCode exitCode = ctl.printResult(status, () -> {
                 ctl.terminal().printLine(formatHeadline(status, !problems.isEmpty()));

@@ -44,6 +44,7 @@ import picocli.CommandLine.ScopeType;
             ErasuresCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,
+            ViewsCommand.class,
             EntityCommands.LocksCommand.class,
             WorkflowsCommand.class,
             MessagesCommand.class,

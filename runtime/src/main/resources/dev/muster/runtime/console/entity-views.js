@@ -1,0 +1,42 @@
+// Renders the cluster-wide report of the application's views.
+"use strict";
+
+function watchEntityViews(signal) {
+  const showFailure = (failure) => showProblemNote("views", "bad", `Failed to update: ${describeFailure(failure)}.`);
+  poll("views", PROBLEM_POLL_MILLIS, signal, showEntityViews, showFailure);
+}
+
+function showEntityViews({ total, views, missing }) {
+  element("views-panel").hidden = !total && !missing.length;
+  setText("views-total", `${formatNumber(total)} in the cluster`);
+  setChildren("views", views.map(toViewRow));
+  setChildren("views-problems", views.filter((view) => view.problems.length).map(toViewProblemRow));
+  if (missing.length) {
+    showProblemNote("views", "bad", `Incomplete: no report from ${truncate(missing.join(", "))}.`);
+  } else {
+    showProblemNote("views", "", total > views.length ? `and ${formatNumber(total - views.length)} more` : "");
+  }
+}
+
+function toViewRow({ name, type, state, lagMillis, failedEntities, worker, problems }) {
+  const tone = problems.length ? "bad" : state === "ready" ? "good" : "doubt";
+  const row = tableRow(createElement("span", "dot", `${name} `, createElement("small", "", type)), [
+    state,
+    formatDuration(lagMillis),
+    failedEntities === null ? "–" : formatNumber(failedEntities),
+    worker ?? "none",
+  ]);
+  row.className = tone;
+  return row;
+}
+
+function toViewProblemRow({ name, failedEntities, problems, failure }) {
+  const command = failedEntities ? `muster ctl views failures ${name.startsWith("-") ? "-- " : ""}${name}` : "muster ctl views";
+  return createElement(
+    "li",
+    "",
+    createElement("span", "", `${name} ${problems.join(", and ")}`),
+    createElement("small", "", "Run ", createElement("code", "", command)),
+    ...(failure ? [createElement("span", "reason", failure)] : []),
+  );
+}
