@@ -36,6 +36,7 @@ import dev.muster.benchmarks.report.ReportWriter;
 import dev.muster.benchmarks.restart.RestartBenchmark;
 import dev.muster.benchmarks.startup.StartupBenchmark;
 import dev.muster.benchmarks.store.SqliteStoreBenchmark;
+import dev.muster.benchmarks.views.ViewBenchmark;
 import dev.muster.benchmarks.watch.WatchBenchmark;
 import dev.muster.benchmarks.workflows.WorkflowBenchmark;
 import dev.muster.postgresql.PostgresqlServer;
@@ -111,6 +112,8 @@ public final class Bench {
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
             new Case("watch", "latency and fan-out of watches, event feeds and topics", WatchBenchmark::run),
+            new Case(
+                    "views", "pages compared with hand-written SQL, the delay of rows, and builds", ViewBenchmark::run),
             new Case("api", "the HTTP API compared with a hand-written Spring MVC controller", ApiBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
             new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
