@@ -16,6 +16,7 @@ import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -95,6 +96,20 @@ class ConsumersTest {
             log.detachAppender(appender);
             log.setLevel(null);
         }
+    }
+
+    @Test
+    void closing_a_node_with_an_idle_consumer_drops_no_message() {
+        ShardingStats stats;
+        try (Node node = start(bills())) {
+            stats = ShardingStats.of(node.system());
+            add(node, "o1", 1);
+            awaitBill(node, 1);
+            await().atMost(PATIENCE)
+                    .until(() -> get(node.consumer("bills").status()).lag().isZero());
+        }
+
+        assertThat(stats.undeliveredRequests.sum()).isZero();
     }
 
     @Test
@@ -202,6 +217,7 @@ class ConsumersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_gap_of_deleted_events_fails_a_function_that_does_not_skip_it() throws Exception {
         try (Node node = start(builder())) {
             add(node, "o1", 1);
