@@ -152,6 +152,7 @@ class BoundedCounterTest {
     }
 
     @Test
+    @Tag("slow")
     void takes_never_exceed_the_value_when_nodes_crash_or_keep_taking_while_cut_off() {
         for (int seed = 0; seed < 25; seed++) {
             Sale sale = new Sale(seed);

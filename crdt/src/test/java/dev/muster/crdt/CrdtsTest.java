@@ -103,6 +103,7 @@ class CrdtsTest {
     }
 
     @Test
+    @Tag("slow")
     void requests_complete_while_user_callbacks_and_application_threads_block() {
         CountDownLatch end = new CountDownLatch(1);
         try {

@@ -140,6 +140,7 @@ class ReplicatorActorTest {
     }
 
     @Test
+    @Tag("slow")
     void a_take_undone_while_a_node_closes_is_replicated() {
         Node leaver = new Node(1);
         Node stayer = new Node(2);

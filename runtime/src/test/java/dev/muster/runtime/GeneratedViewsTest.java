@@ -29,6 +29,7 @@ class GeneratedViewsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_seed_with_views_repeats_its_trace() {
         assertThat(run(1, PlantedFault.NONE)).isEqualTo(run(1, PlantedFault.NONE));
     }

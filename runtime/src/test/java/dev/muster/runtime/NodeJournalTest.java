@@ -27,6 +27,7 @@ class NodeJournalTest {
     private Path folder;
 
     @Test
+    @Tag("slow")
     void a_node_on_a_copy_of_the_journal_does_not_join() throws IOException, SQLException {
         Path here = folder.resolve("here");
         Path there = folder.resolve("there");

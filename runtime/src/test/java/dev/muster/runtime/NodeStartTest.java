@@ -289,6 +289,7 @@ class NodeStartTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({
         "UTF-8, ': 2: List should have ended with ]'",
         "UTF-16, ' is not in UTF-8, but probably in UTF-16; save it as UTF-8'"

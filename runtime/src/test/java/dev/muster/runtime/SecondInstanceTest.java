@@ -65,6 +65,7 @@ class SecondInstanceTest {
     }
 
     @Test
+    @Tag("slow")
     void the_second_instance_waits_and_names_the_running_one() {
         assertThatThrownBy(() -> resources.add(instance(url).start()))
                 .isInstanceOf(StartFailure.class)

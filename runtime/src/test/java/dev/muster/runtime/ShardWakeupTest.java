@@ -63,6 +63,7 @@ class ShardWakeupTest {
     }
 
     @Test
+    @Tag("slow")
     void shards_that_move_are_activated_on_their_new_owner(@TempDir Path data) {
         int shards = 16;
         Node.Builder sleepers = Node.named("sleepers").data(data).shards(shards).entity(Sleeper.class, Sleeper::new);

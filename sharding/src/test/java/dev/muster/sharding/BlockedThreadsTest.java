@@ -56,6 +56,7 @@ class BlockedThreadsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_ask_times_out_while_threads_are_blocked() throws InterruptedException {
         block(DispatcherSelector.defaultDispatcher());
 

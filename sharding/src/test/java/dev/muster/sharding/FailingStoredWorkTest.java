@@ -46,6 +46,7 @@ class FailingStoredWorkTest {
     }
 
     @Test
+    @Tag("slow")
     void a_reply_handler_that_throws_pauses_only_its_receiver() {
         AtomicInteger failures = new AtomicInteger();
         Run quote = run(broker -> broker.done()).whenAnswered(self -> {

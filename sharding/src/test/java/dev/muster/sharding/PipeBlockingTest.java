@@ -53,6 +53,7 @@ class PipeBlockingTest {
     }
 
     @Test
+    @Tag("slow")
     @Tag("real-time")
     void calls_beyond_the_number_of_threads_all_complete() {
         IntStream.range(0, 200).forEach(i -> node.entity("many" + i).tell(run(this::loadFromDatabase)));

@@ -62,6 +62,7 @@ class PlainShardingTest {
     }
 
     @Test
+    @Tag("slow")
     void the_entities_of_a_crashed_node_fail_over_within_seconds() {
         for (int node = 0; node < 3; node++) {
             start();

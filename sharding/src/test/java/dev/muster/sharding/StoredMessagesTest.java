@@ -100,6 +100,7 @@ class StoredMessagesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_receiver_with_hundreds_of_senders_handles_no_message_twice() {
         IntStream.range(0, 600).forEach(index -> payer("many" + index).await(new Payer.Pay("many", 1)));
 

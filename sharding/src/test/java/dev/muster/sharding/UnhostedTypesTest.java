@@ -113,6 +113,7 @@ class UnhostedTypesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_type_whose_last_host_has_left_logs_no_errors_and_resumes_when_another_joins() {
         Site last = join(DOOR, KEPT_CART);
         last.pushAllCarts();

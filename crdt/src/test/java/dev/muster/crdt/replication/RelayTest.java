@@ -111,6 +111,7 @@ class RelayTest {
     }
 
     @Test
+    @Tag("slow")
     void flushes_and_catch_ups_count_members_that_are_not_peers() {
         start(NODES);
         SimulatedCluster.Node writer = cluster.node(0);
@@ -128,6 +129,7 @@ class RelayTest {
     }
 
     @Test
+    @Tag("slow")
     void durable_keys_are_restored_and_departed_members_and_deleted_counters_are_collected() {
         cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("*")));
         start(NODES);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the presence sessions of removed node incarnations are never shown. */
@@ -28,6 +29,7 @@ class StaleSessionsTest {
     private final Map<NodeId, Presence.Session> last = new TreeMap<>();
 
     @Test
+    @Tag("slow")
     void no_node_shows_a_session_of_a_removed_incarnation_across_1000_restarts() {
         cluster.faults(LinkFaults.quiet().withLoss(0.1).withDelay(Delay.between(MILLI, 50 * MILLI)));
         cluster.network().setCheckAfterEachEvent(() -> cluster.all().forEach(StaleSessionsTest::requireNoGhost));

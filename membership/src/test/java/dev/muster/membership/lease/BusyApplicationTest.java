@@ -56,6 +56,7 @@ class BusyApplicationTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_joins_its_cluster_while_the_application_is_busy() {
         ActorSystem system = nodes.start(PlainNodes.ADOPTED);
         NodeId self = PlainNodes.nodeOf(system);

@@ -48,6 +48,7 @@ class ControlStreamTest {
     }
 
     @Test
+    @Tag("slow")
     void a_saturated_ordinary_stream_delays_no_frame_and_causes_no_suspicion() {
         List<ActorSystem> cluster = nodes.startCluster(2, SETTINGS);
         ActorSystem sender = cluster.get(0);

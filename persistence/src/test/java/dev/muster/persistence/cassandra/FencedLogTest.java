@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,6 +44,7 @@ class FencedLogTest {
     }
 
     @Test
+    @Tag("slow")
     void unfenced_owners_recover_the_highest_acknowledged_number_even_after_erasure() {
         for (int seed = 0; seed < SEEDS; seed++) {
             Succession succession = new Succession(seed);

@@ -55,6 +55,7 @@ class PostgresqlOutageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_killed_server_that_restarts_within_the_timeout_fails_no_write() {
         StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
         WriteLoad load = closeLater(new WriteLoad(node));

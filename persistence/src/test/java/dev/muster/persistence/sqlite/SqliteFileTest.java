@@ -201,6 +201,7 @@ class SqliteFileTest {
     }
 
     @Test
+    @Tag("slow")
     void a_file_with_an_older_schema_can_be_migrated_concurrently() throws Exception {
         ExecutorService openers = Executors.newFixedThreadPool(3);
         try {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 class AdminReportsTest {
     /** A node that the cluster has removed keeps serving its console until its process exits. */
     @Test
+    @Tag("slow")
     void a_stopped_node_reports_itself_as_missing_instead_of_failing() {
         AdminReports reports;
         try (Node node = Node.named("reports").port(0).profile(Profile.LOCAL).start()) {

@@ -51,6 +51,7 @@ class MemberQueryClientTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_that_cannot_change_log_levels_reports_the_reason() {
         MemberQueryClient queryClient = member(
                 AdminRoutes.ROLE,

@@ -51,6 +51,7 @@ class NodesComeAndGoTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leaving_node_releases_its_locks_and_closes_its_subject_before_the_next_starts() {
         Node first = start(builder().coordination());
         Node second = start(builder().coordination().seeds(addressOf(first)));

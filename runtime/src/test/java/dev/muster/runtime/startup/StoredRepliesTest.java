@@ -73,6 +73,7 @@ class StoredRepliesTest {
     }
 
     @Test
+    @Tag("slow")
     void once_does_not_store_a_reply_that_the_former_release_cannot_read() {
         first().start().close();
 

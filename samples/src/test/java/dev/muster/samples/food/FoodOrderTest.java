@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FoodOrderTest {
@@ -111,6 +112,7 @@ class FoodOrderTest {
     }
 
     @Test
+    @Tag("slow")
     @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
     void under_faults_an_order_is_either_paid_and_assigned_or_neither() {
         Set<Phase> outcomes = new TreeSet<>();

@@ -37,6 +37,7 @@ class TicketShopSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
     void a_contested_seat_is_sold_at_most_once_and_only_its_buyer_pays() {
         List<String> customers = List.of("ann", "bob");

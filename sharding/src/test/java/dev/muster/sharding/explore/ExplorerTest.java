@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.explore.Scenario.Change;
 import dev.muster.simulation.Explorer;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -80,6 +81,7 @@ class ExplorerTest {
     }
 
     @Test
+    @Tag("slow")
     void the_owner_leaves_slowly() {
         isRight(LEAVING_SLOWLY);
     }

@@ -29,6 +29,7 @@ class RandomScheduleTest {
     }
 
     @Test
+    @Tag("slow")
     void invariants_hold_for_ten_seconds_of_other_random_schedules() {
         run(Duration.ofSeconds(10), 2, 6);
     }

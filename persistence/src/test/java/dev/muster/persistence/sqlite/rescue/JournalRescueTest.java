@@ -323,6 +323,7 @@ class JournalRescueTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_continues_on_a_rescued_journal() throws IOException, SQLException {
         Path journal = folder.resolve("journal.db");
         onNode(journal, (system, probe) -> {

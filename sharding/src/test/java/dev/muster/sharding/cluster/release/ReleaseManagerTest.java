@@ -12,6 +12,7 @@ import dev.muster.sharding.cluster.release.ReleaseSimulation.Fault;
 import dev.muster.sharding.cluster.release.ReleaseSimulation.Release;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -101,6 +102,7 @@ class ReleaseManagerTest {
     }
 
     @Test
+    @Tag("slow")
     void every_serving_node_can_read_all_stored_data() {
         int settled = 0;
         int refused = 0;

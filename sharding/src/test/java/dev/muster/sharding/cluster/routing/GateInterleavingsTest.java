@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 class GateInterleavingsTest {
     @Test
+    @Tag("slow")
     void no_reader_outlives_a_grace_period_and_no_callback_is_lost() {
         Interleavings.check(Guarded.class);
     }

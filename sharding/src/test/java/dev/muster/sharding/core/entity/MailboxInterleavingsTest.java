@@ -33,6 +33,7 @@ class MailboxInterleavingsTest {
     }
 
     @Test
+    @Tag("slow")
     void detects_a_consumer_that_closes_without_checking_for_messages() {
         assertThatExceptionOfType(LincheckAssertionError.class)
                 .isThrownBy(() -> Interleavings.check(LeavesWithoutALook.class));

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs several owners of one entity against a store with two separate fences, in many interleavings. */
@@ -35,6 +36,7 @@ class PatchLogTest {
     private Object journalFence;
 
     @Test
+    @Tag("slow")
     void racing_and_crashing_owners_lose_no_acknowledged_write_and_leave_no_patch_behind() {
         int acknowledgedWrites = 0;
         for (int seed = 0; seed < 500; seed++) {

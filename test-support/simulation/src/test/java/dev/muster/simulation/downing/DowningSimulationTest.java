@@ -106,6 +106,7 @@ class DowningSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource(
             value = DowningRule.class,
             mode = EnumSource.Mode.EXCLUDE,
@@ -139,6 +140,7 @@ class DowningSimulationTest {
 
     /** The other scenarios take longer; {@code ./muster sim downing --experiment explore} runs them all. */
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(strings = {"partitions-of-3", "one-way-cuts-of-3"})
     void no_ordering_of_two_disturbances_of_three_nodes_gives_a_shard_two_owners(String name) {
         Explorer.Result<?> result =

@@ -42,6 +42,7 @@ class LargeClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void leases_lapse_under_loss_if_renewals_never_go_to_the_remaining_members() {
         assertThat(lapsesUnderLoss(EnumSet.of(DowningRule.ASK_THE_REST))).isPositive();
     }

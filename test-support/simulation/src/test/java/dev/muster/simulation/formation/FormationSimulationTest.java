@@ -3,6 +3,7 @@ package dev.muster.simulation.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FormationSimulationTest {
@@ -10,6 +11,7 @@ class FormationSimulationTest {
     private static final long SEEDS = Long.getLong("muster.simulation.formation.seeds", 300);
 
     @Test
+    @Tag("slow")
     void hundreds_of_startup_races_each_end_in_one_cluster_and_never_have_two() {
         long formed = 0;
         long dissolved = 0;

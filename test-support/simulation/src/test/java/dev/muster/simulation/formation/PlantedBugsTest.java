@@ -6,6 +6,7 @@ import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.membership.formation.FormationRule;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class PlantedBugsTest {
     @ParameterizedTest(name = "without {0} the races break within {1} seeds")
+    @Tag("slow")
     @CsvSource({"VOTES, 2", "QUORUM, 20", "PROBATION, 50", "ONE_VOTE, 400", "YOUNG_RUNS, 50"})
     void the_simulation_detects_each_disabled_rule(FormationRule rule, int seeds) {
         long seed = 1;

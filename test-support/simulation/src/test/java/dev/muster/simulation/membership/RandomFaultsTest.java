@@ -7,6 +7,7 @@ import dev.muster.faults.FaultPlan;
 import dev.muster.faults.Shrinking;
 import dev.muster.simulation.CoverageCounters;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RandomFaultsTest {
@@ -16,6 +17,7 @@ class RandomFaultsTest {
     private static final int MAX_TRIES = 200;
 
     @Test
+    @Tag("slow")
     void random_faults_violate_no_invariant_and_trigger_every_rare_event() {
         CoverageCounters coverage = CoverageCounters.of(SwimCluster.COVERAGE_EVENTS);
         double nodeHours = 0;

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PlacementModelTest {
     private static final int SHARDS = 64;
 
     @Test
+    @Tag("slow")
     void pekko_least_shard_strategy_spreads_shards_evenly_over_simulated_members() {
         try (LeastShardPlacementModel placing = new LeastShardPlacementModel(SHARDS)) {
             placing.initialize(List.of("10.0.0.1:7355", "10.0.0.2:7355", "10.0.0.3:7355"));
