@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.foundation.json.FailureProblem;
@@ -24,6 +25,8 @@ final class ErrorResponses {
         } else if (thrown instanceof InterruptedException) {
             Thread.currentThread().interrupt();
             return WebResponse.problem(503, "the node is closing");
+        } else if (FailureProblem.unwrap(thrown) instanceof InvalidPageToken invalid) {
+            return WebResponse.problem(400, String.valueOf(invalid.getMessage()));
         } else if (FailureProblem.unwrap(thrown) instanceof ViewUnavailable) {
             return WebResponse.problem(503, "the list is temporarily unavailable")
                     .with("Retry-After", "1");

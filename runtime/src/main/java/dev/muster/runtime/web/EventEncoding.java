@@ -3,7 +3,6 @@ package dev.muster.runtime.web;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.bridge.ValueCodec;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -13,8 +12,7 @@ public final class EventEncoding {
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
 
     /** Uses the stored form of values, and reveals nothing about failures. */
-    static final EventEncoding DEFAULT = new EventEncoding(
-            value -> Json.write(json -> ValueCodec.writeJson(json, value)), EventEncoding::logAndDescribe);
+    static final EventEncoding DEFAULT = new EventEncoding(Json::of, EventEncoding::logAndDescribe);
 
     private final Function<Object, String> valueToJson;
     private final Function<Throwable, String> failureToJson;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.io.CharacterEscapes;
 import com.fasterxml.jackson.core.io.SerializedString;
+import dev.muster.sharding.bridge.ValueCodec;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -12,7 +13,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A helper for handlers that build JSON by hand and need to quote strings correctly. */
+/** Writes JSON for the handlers of routes. */
 public final class Json {
     /** Uses only Jackson's streaming API, so that a readiness probe does not have to load an {@code ObjectMapper}. */
     private static final JsonFactory FACTORY = new JsonFactory().setCharacterEscapes(new Escapes());
@@ -24,6 +25,17 @@ public final class Json {
     }
 
     private Json() {}
+
+    /**
+     * Returns a value as one line of JSON, in the form that {@link ServerSentEvents} sends. The value can be anything
+     * that Muster can store, or a {@link dev.muster.runtime.ViewPage}.
+     *
+     * @throws UncheckedIOException if the value cannot be written
+     */
+    public static String of(Object value) {
+        Objects.requireNonNull(value, "value");
+        return write(json -> ValueCodec.writeJson(json, value));
+    }
 
     /**
      * Returns {@code text} as a JSON string literal, including the quotes. In addition to what JSON requires, {@code <}
