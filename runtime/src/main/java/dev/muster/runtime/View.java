@@ -45,7 +45,7 @@ public final class View<R> {
 
     /**
      * A value of a row that can be indexed, written as a reference to a method of the row class, such as
-     * {@code LotRow::seller}. Its type is a string, a number, a boolean, an enum, a UUID, a date, a time or a duration,
+     * {@code LotRow::seller}, or to a Kotlin property. Its type is a string, a number, a boolean, an enum, a UUID, a date, a time or a duration,
      * or an {@code Optional} of one.
      *
      * @param <R> the class of the rows
@@ -57,8 +57,8 @@ public final class View<R> {
         V valueOf(R row);
 
         /**
-         * Returns the field that a method or a Kotlin property of the row class provides. Use this where Java's method
-         * references are not available.
+         * Returns the field that a method or a Kotlin property of the row class provides. Use this where the name is
+         * known only at run time.
          */
         static <R, V extends @Nullable Object> Field<R, V> named(String name) {
             return new NamedField<>(Objects.requireNonNull(name, "the name of a field must not be null"));

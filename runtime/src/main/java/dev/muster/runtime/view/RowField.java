@@ -41,6 +41,11 @@ record RowField<R>(String name, Class<?> type, View.Field<R, ?> accessor) {
         AtomicReference<@Nullable RowField<?>> slot = RESOLVED.get(field.getClass());
         RowField<?> known = slot.get();
         if (known == null) {
+            // Not cached, because one adapter class can serve several properties.
+            Optional<KotlinPropertyField<R>> property = KotlinPropertyField.of(field);
+            if (property.isPresent()) {
+                return resolve(rowClass, property.get().name(), property.get());
+            }
             known = resolve(rowClass, methodNameOf(rowClass, field), field);
             slot.set(known);
         }
@@ -76,8 +81,13 @@ record RowField<R>(String name, Class<?> type, View.Field<R, ?> accessor) {
                         && !method.isBridge()
                         && !Modifier.isStatic(method.getModifiers()))
                 .findFirst()
-                .orElseThrow(
-                        () -> new IllegalArgumentException(rowClass.getSimpleName() + " has no field [" + name + "]"));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        // Kotlin appends a hash to the getter of a value class.
+                        Arrays.stream(rowClass.getMethods())
+                                        .anyMatch(method -> method.getName().startsWith(getter + "-"))
+                                ? rowClass.getSimpleName() + "::" + name + " cannot be indexed, because it is a value"
+                                        + " class; add a property whose getter returns the wrapped value"
+                                : rowClass.getSimpleName() + " has no field [" + name + "]"));
     }
 
     private static String methodNameOf(Class<?> rowClass, View.Field<?, ?> field) {
