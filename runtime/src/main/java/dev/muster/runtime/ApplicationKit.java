@@ -87,6 +87,7 @@ public final class ApplicationKit implements AutoCloseable {
 
     private ApplicationKit(SeedRun run) {
         this.run = run;
+        run.cluster().service(ApplicationKit.class, () -> this); // For the queries that Spring injects.
     }
 
     /**

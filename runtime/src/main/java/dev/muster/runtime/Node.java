@@ -494,7 +494,7 @@ public final class Node implements AutoCloseable {
      */
     public static final class Builder {
         static {
-            BuilderAccess.install(Builder::declarations);
+            BuilderAccess.install(Builder::declarations, (builder, changed) -> builder.declarations = changed);
         }
 
         private NodeDeclarations declarations;

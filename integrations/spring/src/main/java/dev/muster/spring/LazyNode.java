@@ -1,7 +1,10 @@
 package dev.muster.spring;
 
+import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.View;
+import dev.muster.runtime.ViewQuery;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import java.io.Serial;
@@ -28,6 +31,7 @@ final class LazyNode implements SmartInitializingSingleton {
 
     private final CompletableFuture<Node> startedNode = new CompletableFuture<>();
     private final Set<Class<?>> injectedTypes = ConcurrentHashMap.newKeySet();
+    private final Set<View<?>> injectedViews = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Thread startingThread;
 
     LazyNode(@Nullable Supplier<Node> nodeBean) {
@@ -82,6 +86,23 @@ final class LazyNode implements SmartInitializingSingleton {
         return id -> get().entity(type, id);
     }
 
+    /** Returns a query that does not access the node until it runs. The view is validated like an entity type. */
+    <R> ViewQuery<R> view(View<R> view) {
+        if (nodeBean == null) {
+            return new DeferredViewQuery<>(view.name(), () -> requireKit(view).view(view));
+        }
+        injectedViews.add(view);
+        return new DeferredViewQuery<>(view.name(), () -> get().view(view));
+    }
+
+    private static ApplicationKit requireKit(View<?> view) {
+        return CurrentSimulation.findService(ApplicationKit.class)
+                .orElseThrow(() -> new IllegalStateException("The view [" + view.name() + "] cannot be queried, because"
+                        + " no node was started and the thread ["
+                        + Thread.currentThread().getName()
+                        + "] has no open ApplicationKit"));
+    }
+
     /**
      * Returns a proxy for one of the node's services, such as its counters. The proxy does not access the node until
      * one of its methods is called.
@@ -111,6 +132,13 @@ final class LazyNode implements SmartInitializingSingleton {
                                 + type.getName()
                                 + "; annotate the class with @EntityComponent and put it in a package that is scanned",
                         e);
+            }
+        }
+        for (View<?> view : injectedViews) {
+            try {
+                ViewQuery<?> unused = get().view(view);
+            } catch (IllegalArgumentException e) {
+                throw new StartFailure("a bean injects the ViewQuery of a view, but " + e.getMessage(), e);
             }
         }
     }

@@ -8,6 +8,8 @@ import dev.muster.crdt.Registers;
 import dev.muster.crdt.Sets;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.View;
+import dev.muster.runtime.ViewQuery;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.spring.settings.NodeProperties;
@@ -33,7 +35,7 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.core.env.Environment;
 
 /**
- * Auto-configuration that starts a {@link Node} from the application's entity beans, its {@code muster.*} properties
+ * Auto-configuration that starts a {@link Node} from the application's entity and {@link View} beans, its {@code muster.*} properties
  * and its {@link NodeCustomizer} beans. No node is created if the application defines its own {@code Node} bean.
  *
  * <p>The cluster name defaults to {@code spring.application.name}. Customizers take precedence over properties. When
@@ -46,7 +48,8 @@ import org.springframework.core.env.Environment;
  * <p>{@code spring.muster.topics.enabled=true} enables {@linkplain Node#topic topics}.
  *
  * <p>{@link Entities} and the replicated data services {@link Counters}, {@link BoundedCounters}, {@link Sets},
- * {@link Registers}, {@link Flags} and {@link Maps} are available for injection, also into entities.
+ * {@link Registers}, {@link Flags} and {@link Maps} are available for injection, also into entities. So is a
+ * {@code ViewQuery<R>} for each bean of the type {@code View<R>}.
  */
 @AutoConfiguration(after = ApplicationAvailabilityAutoConfiguration.class)
 public final class MusterAutoConfiguration {
@@ -115,6 +118,7 @@ public final class MusterAutoConfiguration {
             node.topics();
         }
         new EntityBeans(beanFactory).registerWith(node, customizers);
+        ViewBeans.registerWith(node, beanFactory);
         customizers.forEach(customizer -> customizer.customize(node));
         return node;
     }
@@ -144,6 +148,14 @@ public final class MusterAutoConfiguration {
                     + " injects Entities without a concrete entity class; specify one, as in Entities<Cart>");
         }
         return node.entities((Class<E>) type);
+    }
+
+    @Bean
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    @SuppressWarnings("unchecked") // R is the type argument at the injection point.
+    <R> ViewQuery<R> musterViewQuery(
+            InjectionPoint injectionPoint, LazyNode node, ConfigurableListableBeanFactory beanFactory) {
+        return node.view((View<R>) ViewBeans.findFor(injectionPoint, beanFactory));
     }
 
     @Bean

@@ -17,8 +17,8 @@ import org.springframework.core.env.Environment;
 
 /**
  * Prepares a node that stores its data in PostgreSQL: runs the application's migrations first, and supplies the
- * application's connection details unless the node has its own. A node with another store is left alone, whatever data
- * source the application has.
+ * application's connection details unless the node has its own. A node on Cassandra gets a database only for its
+ * views, and any other node is left alone, whatever data source the application has.
  */
 final class PostgresqlDefaults {
     private PostgresqlDefaults() {}
@@ -26,6 +26,7 @@ final class PostgresqlDefaults {
     /** Must run after all customizers, because any of them may select another store or database. */
     static void applyTo(Node.Builder node, ConfigurableListableBeanFactory beanFactory, Environment environment) {
         NodeDeclarations declarations = BuilderAccess.declarationsOf(node);
+        boolean isOnCassandra;
         boolean needsUrl;
         boolean needsUser;
         boolean needsPassword;
@@ -36,7 +37,10 @@ final class PostgresqlDefaults {
                     .withFallback(ConfigFactory.defaultReference())
                     .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
             String store = read(settings, "muster.store");
-            if (!store.equalsIgnoreCase("postgresql") && !StoreSelection.isSelectedByUrl(configured, settings)) {
+            isOnCassandra = store.equalsIgnoreCase("cassandra");
+            if (!isOnCassandra
+                    && !store.equalsIgnoreCase("postgresql")
+                    && !StoreSelection.isSelectedByUrl(configured, settings)) {
                 return;
             }
             needsUrl = declarations.dataSource() == null
@@ -48,6 +52,10 @@ final class PostgresqlDefaults {
             return; // The node reports invalid settings when it starts.
         }
 
+        if (isOnCassandra) {
+            ViewBeans.supplyDatabase(node, beanFactory, environment);
+            return;
+        }
         DatabaseMigrations.run(beanFactory, environment);
         if (needsUrl) {
             ApplicationDatabase database = ApplicationDatabase.find(beanFactory, environment);

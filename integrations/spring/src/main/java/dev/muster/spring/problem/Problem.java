@@ -9,6 +9,8 @@ import dev.muster.crdt.TooLarge;
 import dev.muster.crdt.WrongType;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.runtime.InvalidPageToken;
+import dev.muster.runtime.ViewUnavailable;
 import dev.muster.runtime.coordination.NotAcquired;
 import dev.muster.runtime.web.RetryStream;
 import dev.muster.sharding.AskTimeout;
@@ -94,6 +96,16 @@ record Problem(
                     "A key or value is larger than " + tooLarge.most() + " bytes.",
                     null,
                     failure);
+        } else if (failure instanceof InvalidPageToken) {
+            return new Problem(
+                    400,
+                    ProblemType.outcomeText(false),
+                    "The page token is not valid for this list. Start again from the first page.",
+                    null,
+                    failure);
+        } else if (failure instanceof ViewUnavailable) {
+            return new Problem(
+                    503, ProblemType.outcomeText(false), "The list is temporarily unavailable.", null, failure);
         } else if (failure instanceof NotAcquired
                 || failure instanceof NotCaughtUp
                 || failure instanceof RightsNotReceived) {

@@ -64,7 +64,7 @@ public @interface MusterTest {
      * }
      * }</pre>
      *
-     * <p>Injected {@link dev.muster.spring.Entities} then lead to the kit that is open on the calling thread. There is
+     * <p>Injected {@link dev.muster.spring.Entities} and {@link dev.muster.runtime.ViewQuery}s then lead to the kit that is open on the calling thread. There is
      * no {@code Node} bean, and the beans for replicated data throw {@link IllegalStateException} unless they are
      * mocked.
      */

@@ -2,6 +2,7 @@ package dev.muster.spring.test;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
+import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.spring.NodeCustomizer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,7 @@ final class TestNode implements NodeCustomizer, DisposableBean {
                 .initialNodes(0)
                 .profile(Profile.LOCAL)
                 .data(dataDirectory);
+        BuilderAccess.removeViewDatabase(builder);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,12 @@ public final class CurrentSimulation {
                     case "equals" -> isSameObject(proxy, arguments[0]);
                     default -> invoke(type, id, method, arguments);
                 });
+    }
+
+    /** Returns a {@linkplain SimulatedCluster#service service} of the calling thread's simulation, if both exist. */
+    public static <T> Optional<T> findService(Class<T> type) {
+        SimulatedCluster cluster = CLUSTER.get().get();
+        return cluster == null || cluster.isClosed() ? Optional.empty() : cluster.findService(type);
     }
 
     @SuppressWarnings("ReferenceEquality") // Implements the identity comparison of Object.equals.

@@ -127,6 +127,10 @@ public final class SimulatedCluster implements AutoCloseable {
         return type.cast(services.computeIfAbsent(type, any -> factory.get()));
     }
 
+    <T> Optional<T> findService(Class<T> type) {
+        return Optional.ofNullable(type.cast(services.get(type)));
+    }
+
     public VirtualScheduler scheduler() {
         return scheduler;
     }
