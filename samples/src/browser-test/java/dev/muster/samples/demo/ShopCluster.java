@@ -93,6 +93,12 @@ final class ShopCluster implements AutoCloseable {
                         == 200);
     }
 
+    /** Checks out the order that {@link #hold} has placed for a seat, and waits for its end. */
+    void checkOut(String seat) throws IOException, InterruptedException {
+        URI checkout = liveNodes().get(0).page().resolve("/orders/" + seat + "/checkout");
+        send(HttpRequest.newBuilder(checkout).POST(HttpRequest.BodyPublishers.noBody()));
+    }
+
     @Override
     public void close() {
         jvms.forEach(ChildJvm::kill);

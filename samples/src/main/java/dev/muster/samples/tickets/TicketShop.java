@@ -1,7 +1,10 @@
 package dev.muster.samples.tickets;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.ViewPage;
+import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.api.Api;
+import dev.muster.runtime.web.Json;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
@@ -13,16 +16,20 @@ import dev.muster.sharding.RequestRejected;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 
 /** Runs the ticket shop on one node with a seat map and a small HTTP API. Start it with {@code ./muster tickets}. */
 public final class TicketShop {
     private static final long PRICE_CENTS = 2500;
+    private static final int ORDERS_PER_PAGE = 10;
+    private static final int ORDERS_PER_RUSH = 50;
 
     private TicketShop() {}
 
     /**
-     * Returns a node builder with the shop's entities and the consumer that adds each sold seat to the customer's
-     * tickets.
+     * Returns a node builder with the shop's entities, its view of orders, and the consumer that adds each sold seat to
+     * the customer's tickets.
      */
     public static Node.Builder nodeBuilder() {
         return nodeBuilderWith(PaymentProvider.STAND_IN);
@@ -34,6 +41,7 @@ public final class TicketShop {
                 .entity(Customer.class, Customer::new)
                 .entity(Listing.class, Listing::new)
                 .entity(Order.class, () -> new Order(provider))
+                .view(OrderRow.VIEW)
                 .consumer("tickets", Concert.class, (event, sender) -> {
                     if (!event.isGap() && event.event() instanceof Concert.Sold sold) {
                         sold.seats()
@@ -61,6 +69,7 @@ public final class TicketShop {
         Runtime.getRuntime().addShutdownHook(new Thread(node::close));
         String baseUrl = node.webAddress().toString();
         System.out.println("The shop is open at " + baseUrl);
+        System.out.println("Its orders are listed at " + baseUrl + "/orders.html");
         System.out.println("It also has an HTTP API. For example:");
         List.of(
                         "customers/ann/deposit?cents=10000",
@@ -68,6 +77,7 @@ public final class TicketShop {
                         "orders/1/checkout")
                 .forEach(path -> System.out.println("  curl -X POST '" + baseUrl + "/" + path + "'"));
         System.out.println("  curl " + baseUrl + "/orders/1");
+        System.out.println("  curl '" + baseUrl + "/orders?stage=SOLD'");
         System.out.println("  curl " + baseUrl + "/customers/ann");
         System.out.println("  curl -N " + baseUrl + "/concerts/jazz/seats");
         System.out.println("The JSON API for other programs is described at " + node.apiAddress() + "/openapi.json");
@@ -89,7 +99,17 @@ public final class TicketShop {
         routes.resource("/", "tickets/index.html");
         routes.resource("/favicon.svg", "demo/favicon.svg");
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
-        List.of("shop.css", "shop.js").forEach(file -> routes.resource("/" + file, "tickets/" + file));
+        List.of("shop.css", "shop.js", "orders.html", "orders.js")
+                .forEach(file -> routes.resource("/" + file, "tickets/" + file));
+        // A real shop would show these to its staff only.
+        routes.get("/orders", request -> {
+            CompletionStage<ViewPage<OrderRow>> page = orders(node, request).page(ORDERS_PER_PAGE);
+            return WebResponse.json(Json.of(page.toCompletableFuture().join()));
+        });
+        routes.events(
+                "/live/orders",
+                request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
+        routes.post("/rush", request -> startRush(node));
         routes.events(
                 "/concerts/{id}/seats",
                 request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
@@ -120,6 +140,28 @@ public final class TicketShop {
                     ? askAndRespond(order(node, request), Order.end())
                     : checkOutResponse;
         });
+    }
+
+    /** Returns the orders that a request selects, with the latest change first. */
+    private static ViewQuery<OrderRow> orders(Node node, WebRequest request) {
+        ViewQuery<OrderRow> all = node.view(OrderRow.VIEW)
+                .descending(OrderRow::since)
+                .after(request.query("after").orElse(null));
+        return request.query("stage")
+                .map(stage -> all.where(OrderRow::stage).is(OrderRow.Stage.valueOf(stage)))
+                .orElse(all);
+    }
+
+    /** Places and checks out more orders than the payment provider accepts at once, for a concert of their own. */
+    private static WebResponse startRush(Node node) {
+        String name = "rush-" + UUID.randomUUID().toString().substring(0, 8);
+        node.entity(Customer.class, name).await(new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS));
+        for (int seat = 1; seat <= ORDERS_PER_RUSH; seat++) {
+            EntityRef<Order> order = node.entity(Order.class, name + "-" + seat);
+            order.tell(Order.start(new Order.Plan(name, name, new TreeSet<>(List.of("R" + seat)), PRICE_CENTS)));
+            order.tell(new Order.CheckOut());
+        }
+        return WebResponse.noContent();
     }
 
     /**

@@ -1,6 +1,7 @@
 /**
- * A ticket shop that shows entities, a saga and an event consumer working together. An order holds seats for ten
- * minutes, charges the customer and sells the seats, and a consumer then delivers the tickets.
+ * A ticket shop that shows entities, a saga, an event consumer and a view working together. An order holds seats for
+ * ten minutes, charges the customer and sells the seats. A consumer then delivers the tickets, and the view lists the
+ * orders.
  */
 @NullMarked
 package dev.muster.samples.tickets;

@@ -41,6 +41,32 @@ class TicketShopTest {
     }
 
     @Test
+    void a_route_returns_a_page_of_orders_as_json_and_refuses_a_bad_token(@TempDir Path data) throws Exception {
+        try (Node node = TicketShop.nodeBuilder()
+                .data(data)
+                .web(0, TicketShop::registerRoutes)
+                .start()) {
+            node.entity(Order.class, "1")
+                    .await(Order.start(new Order.Plan("ann", "jazz", new TreeSet<>(List.of("A1")), 2500)));
+
+            Awaitility.await("the held order")
+                    .atMost(LONG)
+                    .untilAsserted(
+                            () -> assertThat(get(node, "/orders?stage=HELD").body())
+                                    .startsWith("{\"rows\":[{\"id\":\"1\",\"value\":{\"customer\":\"ann\",")
+                                    .endsWith("Z\"}}],\"next\":null,\"failedEntities\":0}"));
+            assertThat(get(node, "/orders?after=nonsense").statusCode()).isEqualTo(400);
+            assertThat(get(node, "/live/orders?after=nonsense").statusCode()).isEqualTo(400);
+        }
+    }
+
+    private static HttpResponse<String> get(Node node, String path) throws Exception {
+        HttpRequest request =
+                HttpRequest.newBuilder(node.webAddress().resolve(path)).build();
+        return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+    }
+
+    @Test
     void the_response_explains_why_an_order_is_rejected(@TempDir Path data) throws Exception {
         try (Node node = TicketShop.nodeBuilder()
                 .data(data)

@@ -1,0 +1,59 @@
+// The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
+import { listen } from "./muster-events.js";
+
+const element = (id) => document.getElementById(id);
+const STAGES = {
+  HELD: "Held",
+  WAITING: "Waiting for the payment provider",
+  WORKING: "In progress",
+  SOLD: "Sold",
+  CANCELED: "Canceled",
+};
+let tokens = []; // The token of each page after the first, up to the current one.
+let nextToken = null;
+let stopWatching = () => {};
+
+function watchPage(newTokens) {
+  tokens = newTokens;
+  const query = new URLSearchParams({ after: tokens.at(-1) ?? "" });
+  if (element("stage").value) {
+    query.set("stage", element("stage").value);
+  }
+  element("newer").disabled = tokens.length === 0;
+  element("older").disabled = true;
+  stopWatching();
+  stopWatching = listen(`/live/orders?${query}`, {
+    message: showPage,
+    disconnected: () => (element("connection").textContent = "Reconnecting…"),
+    // A release that changes the view's indexes may refuse the tokens of the previous one.
+    refused: () => (tokens.length > 0 ? watchPage([]) : (element("connection").textContent = "Not available")),
+  });
+}
+
+function showPage({ rows, next, failedEntities }) {
+  element("connection").textContent = failedEntities > 0 ? `Live, except for ${failedEntities} orders` : "Live";
+  element("orders").replaceChildren(...rows.map(createRow));
+  element("empty").hidden = rows.length > 0;
+  element("page").textContent = `Page ${tokens.length + 1}`;
+  element("older").disabled = next === null;
+  nextToken = next;
+}
+
+function createRow({ id, value: { since, customer, concert, seats, cents, stage } }) {
+  const row = Object.assign(document.createElement("tr"), { title: id, className: stage.toLowerCase() });
+  const time = new Date(since).toLocaleTimeString();
+  for (const text of [time, customer, concert, seats.join(", "), `$${(cents / 100).toFixed(2)}`, STAGES[stage]]) {
+    row.insertCell().textContent = text; // Customers choose some of these, so they must never be parsed as HTML.
+  }
+  return row;
+}
+
+element("stage").append(...Object.entries(STAGES).map(([stage, text]) => new Option(text, stage)));
+element("stage").onchange = () => watchPage([]);
+element("newer").onclick = () => watchPage(tokens.slice(0, -1));
+element("older").onclick = () => watchPage([...tokens, nextToken]);
+element("rush").onclick = async () => {
+  const response = await fetch("/rush", { method: "POST" }).catch(() => null);
+  element("message").textContent = response?.ok ? "" : "The rush may not have started.";
+};
+watchPage([]);
