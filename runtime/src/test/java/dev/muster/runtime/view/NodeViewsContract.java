@@ -88,7 +88,7 @@ abstract class NodeViewsContract {
                     node.view(Lot.OPEN).where(Lot.State::seller).is("ann").descending(Lot.State::price);
             assertThat(pricesOnAllPages(anns))
                     .isEqualTo(
-                            IntStream.range(0, 125).mapToObj(n -> 248L - 2 * n).toList());
+                            IntStream.range(0, 125).mapToObj(n -> 248L - 2L * n).toList());
             assertThat(get(node.view(NICKNAMES).page(5)).values()).containsExactly("Annie");
             AtomicReference<List<String>> top = new AtomicReference<>();
             CompletableFuture<Void> watch = anns.watch(2).forEach(page -> top.set(page.ids()));
