@@ -9,6 +9,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.View;
 import dev.muster.samples.Counter;
 import dev.muster.samples.food.Courier;
 import dev.muster.samples.food.CourierSearch;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -123,7 +125,13 @@ class ConsoleWorkflowsBrowserIT {
     static void start(@TempDir Path folder) throws IOException {
         Files.writeString(folder.resolve("token"), TOKEN);
         node = shop(folder).start();
-        other = shop(folder).seeds(node.self().node().address()).start();
+        other = shop(folder)
+                .view(View.ofEvents("totals", Counter.class, String.class, (id, count) -> Optional.of(id)))
+                .view(View.ofState("armed-alarms", Alarm.class, String.class, (id, isArmed) -> {
+                    throw new IllegalStateException(REASON);
+                }))
+                .seeds(node.self().node().address())
+                .start();
         proxy = new ReverseProxy(node.webAddress());
         node.entity(Alarm.class, ID).await(new Alarm.Arm());
         node.entity(Counter.class, ID).await(new Counter.Add(1));
@@ -181,6 +189,28 @@ class ConsoleWorkflowsBrowserIT {
         assertThat(page.locator("#overdue-messages")).containsText("secret-receiver");
         assertThat(page.locator("main :is(img, script)")).hasCount(0);
         screenshot(page.locator(".problems"), "problems");
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void the_views_of_another_member_are_listed_and_a_problem_leads_to_its_command() throws Exception {
+        Page page = CHROMIUM.open(proxy.address("/console"));
+
+        assertThat(page.locator("#views-problems")).containsText("armed-alarms has 1 failed entity");
+        assertThat(page.locator("#views-problems code")).hasText("muster ctl views failures armed-alarms");
+        assertThat(page.locator("#views th")).hasText(new String[] {"armed-alarms Alarm", "totals Counter"});
+        assertThat(page.locator("#views tr.good")).containsText("ready");
+        assertThat(page.locator("#views tr.good"))
+                .containsText(other.self().node().address());
+        assertThat(get("/console/views", "").body()).doesNotContain("secret");
+        assertThat(get("/console/full/views", "").statusCode()).isEqualTo(401);
+        screenshot(page.locator(".problems"), "views");
+
+        page.setViewportSize(320, 640);
+
+        assertThat(page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth"))
+                .isEqualTo(0);
+        screenshot(page.locator("#views-panel"), "views-phone");
         assertThat(CHROMIUM.complaints()).isEmpty();
     }
 
