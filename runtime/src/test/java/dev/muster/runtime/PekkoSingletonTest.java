@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
@@ -104,6 +105,18 @@ class PekkoSingletonTest {
         startShardedActor(node);
 
         await().atMost(PATIENCE).until(regions::hasUnleasedRegion);
+    }
+
+    @Test
+    void a_type_key_with_the_name_of_an_entity_type_is_refused(@TempDir Path data) {
+        Node node = start(Node.named("shop").data(data));
+        EntityTypeKey<String> key = EntityTypeKey.create(String.class, "Tally");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ClusterSharding.get(node.system()).init(Entity.of(key, context -> recorder())))
+                .withMessageContainingAll("[Tally]", "MusterEntityType");
+
+        assertThat(node.entity(Tally.class, "a").await(new Tally.Get())).isZero();
     }
 
     private void initWithCoordinatorRole(Node node) {

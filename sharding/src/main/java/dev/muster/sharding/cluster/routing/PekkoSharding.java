@@ -16,8 +16,12 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
 /**
  * Starts Pekko Cluster Sharding for one entity type on this node: the region, which starts shards, and the coordinator
@@ -27,6 +31,9 @@ final class PekkoSharding {
     private static final Duration MIN_JOURNAL_TIMEOUT = Duration.ofSeconds(5);
     private static final List<String> STATE_TIMEOUT_KEYS =
             List.of("updating-state-timeout", "waiting-for-state-timeout");
+
+    /** Pekko names this class when it refuses a second use of a type name. */
+    private interface MusterEntityType {}
 
     private PekkoSharding() {}
 
@@ -51,7 +58,18 @@ final class PekkoSharding {
                         new ShardMessageExtractor(settings.shards()),
                         allocation,
                         ShardOwnerActor.Signal.STOP);
-        return CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
+        ActorRef started = CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
+        reserveTypeKey(system, typeName);
+        return started;
+    }
+
+    /**
+     * Makes typed sharding refuse an application's {@code EntityTypeKey} with this name, which would otherwise get the
+     * entity type's region and lose its messages. Pekko finds the running region, and starts no second one.
+     */
+    private static void reserveTypeKey(ActorSystem system, String typeName) {
+        org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding.get(Adapter.toTyped(system))
+                .init(Entity.of(EntityTypeKey.create(MusterEntityType.class, typeName), context -> Behaviors.empty()));
     }
 
     /**
