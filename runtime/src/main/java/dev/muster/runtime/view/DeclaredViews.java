@@ -1,22 +1,29 @@
 package dev.muster.runtime.view;
 
+import dev.muster.persistence.view.ViewStore;
 import dev.muster.runtime.ViewQuery;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The views that one node declares, and the workers of those that are assigned to it. Thread safe. */
 final class DeclaredViews {
+    /** The heap for the states that all views keep between loads. */
+    private static final long MAX_CACHED_BYTES = 32 << 20;
+
     private final Map<String, LocalView<?>> byName = new LinkedHashMap<>();
     private final Map<String, ViewWorker> workers = new LinkedHashMap<>();
     private boolean isClosed;
 
     DeclaredViews(Map<ViewDefinition<?>, TableName> tables, Function<TableName, ViewHost> hosts) {
-        tables.forEach((definition, table) ->
-                byName.put(definition.name(), new LocalView<>(definition, table, hosts.apply(table))));
+        tables.forEach((definition, table) -> byName.put(
+                definition.name(),
+                new LocalView<>(definition, table, hosts.apply(table), MAX_CACHED_BYTES / tables.size())));
     }
 
     List<LocalView<?>> all() {
@@ -67,6 +74,24 @@ final class DeclaredViews {
             setAssigned(view, false);
             setAssigned(view, true);
         }
+    }
+
+    /**
+     * Restarts the workers whose tables were retired or dropped by somebody else, which an idle worker does not notice.
+     */
+    synchronized CompletableFuture<?> replaceLostTables(ViewStore store) {
+        Map<LocalView<?>, Long> filled = new HashMap<>();
+        all().forEach(view -> workerOf(view)
+                .flatMap(ViewWorker::filler)
+                .ifPresent(filler -> filled.put(view, filler.table().id())));
+        return filled.isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : store.listTables()
+                        .thenAccept(tables -> filled.forEach((view, id) -> {
+                            if (tables.stream().noneMatch(table -> table.id() == id)) {
+                                view.host().executor().execute(() -> restartWorker(view));
+                            }
+                        }));
     }
 
     synchronized Optional<ViewWorker> workerOf(LocalView<?> view) {

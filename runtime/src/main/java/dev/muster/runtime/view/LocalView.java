@@ -46,12 +46,12 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
-    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host) {
+    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, long maxCachedBytes) {
         this.definition = definition;
         this.tableName = tableName;
         this.host = host;
         this.states = host.statesOf(tableName);
-        this.loader = new RowLoader<>(definition, host, states);
+        this.loader = new RowLoader<>(definition, host, states, maxCachedBytes);
         this.monitor = new TableMonitor(host, tableName);
         this.watches = new PageWatches<>(this);
     }

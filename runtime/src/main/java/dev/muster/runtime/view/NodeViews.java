@@ -49,6 +49,7 @@ public final class NodeViews implements AutoCloseable {
 
     private static final Logger LOG = OneLineLogger.of(NodeViews.class);
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration TABLE_CHECK_INTERVAL = Duration.ofSeconds(3);
     private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
     private static final String EARLIER_VERSION = "a member runs a version of Muster without views, whose writes"
             + " this store cannot report; the view is built once all members are upgraded";
@@ -132,6 +133,7 @@ public final class NodeViews implements AutoCloseable {
         }
         if (!isEmpty()) {
             assignWorkers();
+            checkTables(host);
         }
         scheduleCleanUp(new ViewJanitor(host.store(), host.changeLog(), owner));
     }
@@ -151,8 +153,8 @@ public final class NodeViews implements AutoCloseable {
     }
 
     /**
-     * Discards the rows of the view with a name, which is unavailable until it has been built again. Call this on the
-     * node that runs the worker, because a worker on another node notices it only when it next commits.
+     * Discards the rows of the view with a name, which is unavailable until it has been built again. A worker on
+     * another node takes a few seconds to notice.
      */
     public CompletionStage<?> rebuild(String name) {
         LocalView<?> view = views.require(name);
@@ -258,6 +260,16 @@ public final class NodeViews implements AutoCloseable {
             } else {
                 buildStartNanos.remove(name);
             }
+        }
+    }
+
+    /** Ignores a failure, which the queries and the workers report. */
+    private void checkTables(ViewHost running) {
+        if (!isClosed) {
+            CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
+                    .thenCompose(due -> views.replaceLostTables(running.store()))
+                    .whenComplete(
+                            (done, failure) -> running.schedule(TABLE_CHECK_INTERVAL, () -> checkTables(running)));
         }
     }
 

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class RowLoader<R> {
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
-    private static final long MAX_CACHED_BYTES = 16 << 20;
     private static final int ENTRY_OVERHEAD_BYTES = 2 << 10;
+    private static final int HEAP_BYTES_PER_ENCODED_BYTE = 8;
 
     /** Calls that ignore their interrupt keep their threads, so each entity may leave only a few behind. */
     private static final int MAX_ABANDONED_PER_ENTITY = 4;
@@ -34,9 +34,10 @@ final class RowLoader<R> {
     private final ViewHost host;
     private final CommittedStates states;
     private final Executor threads;
+    private final long maxCachedBytes;
 
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
-    private final Map<String, Replay> replays = new LinkedHashMap<>();
+    private final Map<String, Cached> replays = new LinkedHashMap<>();
 
     /** Has an entry for each entity that is being loaded. */
     private final Map<String, Queued> nextLoads = new HashMap<>();
@@ -47,22 +48,20 @@ final class RowLoader<R> {
     /**
      * The result of a load.
      *
-     * @param row null if there is nothing to write, because the entity has never stored anything or could not be read
+     * @param row null if there is nothing to write, such as for an entity that has never stored anything
      * @param failure null if the row is correct
      * @param isPatched see {@link Committed#isPatched}
+     * @param isUnread whether the state could not be read or the load has timed out, which is often temporary
      */
-    record Loaded(@Nullable Row row, @Nullable Failure failure, boolean isPatched) {
+    record Loaded(@Nullable Row row, @Nullable Failure failure, boolean isPatched, boolean isUnread) {
         static Loaded unread(String reason, @Nullable Throwable cause) {
-            return new Loaded(null, new Failure(reason, cause), false);
-        }
-
-        /** Returns whether the state could not be read, which is often temporary. */
-        boolean isUnread() {
-            return failure != null && row == null;
+            return new Loaded(null, new Failure(reason, cause), false, true);
         }
     }
 
     record Failure(String reason, @Nullable Throwable cause) {}
+
+    private record Cached(Replay replay, long bytes) {}
 
     /** The load that follows a running one, for everyone who has asked since that began. */
     private static final class Queued {
@@ -71,8 +70,9 @@ final class RowLoader<R> {
         boolean isRetry = true;
     }
 
-    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states) {
+    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states, long maxCachedBytes) {
         this.view = view;
+        this.maxCachedBytes = maxCachedBytes;
         this.host = host;
         this.states = states;
         this.threads = host.loadThreads(view.name());
@@ -136,52 +136,58 @@ final class RowLoader<R> {
         Replay unused = takeReplay(entityId);
     }
 
-    private Loaded compute(String entityId) {
+    private Loaded compute(Call call) {
+        String entityId = call.entityId;
         Committed committed;
         try {
-            committed = states.read(entityId, host.source(), takeReplay(entityId));
+            committed = states.read(entityId, host.source(), takeReplay(entityId), call::onReplaced);
         } catch (Throwable thrown) { // Constructors, upcasts and apply are user code.
-            return Loaded.unread("Failed to read the state: " + Failures.describe(thrown), thrown);
+            return call.unread("Failed to read the state: " + Failures.describe(thrown), thrown);
         }
+        call.onReplaced(committed.version());
         Object state = committed.state();
         Row absence = RowCodec.encodeAbsence(entityId, committed.version());
         if (state == null) {
-            return new Loaded(committed.version() == 0 ? null : absence, null, committed.isPatched());
+            return new Loaded(committed.version() == 0 ? null : absence, null, committed.isPatched(), false);
         }
         try {
             Row row = view.rowOf(entityId, state)
                     .map(value -> RowCodec.encodeRow(view, entityId, committed.version(), value))
                     .orElse(absence);
-            keepReplay(entityId, committed.replay());
-            return new Loaded(row, null, committed.isPatched());
+            Replay replay = committed.replay();
+            if (replay != null) {
+                long stateBytes = (long) HEAP_BYTES_PER_ENCODED_BYTE * states.encodedSizeOf(state);
+                keepReplay(entityId, new Cached(replay, ENTRY_OVERHEAD_BYTES + stateBytes));
+            }
+            return new Loaded(row, null, committed.isPatched(), false);
         } catch (Throwable thrown) {
             return new Loaded(
                     absence,
                     new Failure("Failed to compute the row: " + Failures.describe(thrown), thrown),
-                    committed.isPatched());
+                    committed.isPatched(),
+                    false);
         }
     }
 
     private synchronized @Nullable Replay takeReplay(String entityId) {
-        Replay replay = replays.remove(entityId);
-        cachedBytes -= replay == null ? 0 : weightOf(replay);
-        return replay;
+        Cached cached = replays.remove(entityId);
+        if (cached == null) {
+            return null;
+        }
+        cachedBytes -= cached.bytes();
+        return cached.replay();
     }
 
-    private synchronized void keepReplay(String entityId, @Nullable Replay replay) {
+    private synchronized void keepReplay(String entityId, Cached cached) {
         forget(entityId);
-        if (replay == null || weightOf(replay) > MAX_CACHED_BYTES / 4) {
+        if (cached.bytes() > maxCachedBytes / 2) {
             return;
         }
-        replays.put(entityId, replay);
-        cachedBytes += weightOf(replay);
-        for (Iterator<Replay> oldest = replays.values().iterator(); cachedBytes > MAX_CACHED_BYTES; oldest.remove()) {
-            cachedBytes -= weightOf(oldest.next());
+        replays.put(entityId, cached);
+        cachedBytes += cached.bytes();
+        for (Iterator<Cached> oldest = replays.values().iterator(); cachedBytes > maxCachedBytes; oldest.remove()) {
+            cachedBytes -= oldest.next().bytes();
         }
-    }
-
-    private static long weightOf(Replay replay) {
-        return ENTRY_OVERHEAD_BYTES + replay.bytesRead();
     }
 
     private synchronized int countAbandoned(String entityId, int difference) {
@@ -200,6 +206,9 @@ final class RowLoader<R> {
         private @Nullable Thread thread;
         private boolean isAbandoned;
 
+        /** Rows below this version are known to be outdated, and may show erased data. */
+        private long firstCurrentVersion;
+
         Call(String entityId) {
             this.entityId = entityId;
         }
@@ -212,7 +221,7 @@ final class RowLoader<R> {
                 }
                 thread = Thread.currentThread();
             }
-            Loaded loaded = compute(entityId);
+            Loaded loaded = compute(this);
             synchronized (this) {
                 thread = null;
                 if (isAbandoned) {
@@ -221,6 +230,16 @@ final class RowLoader<R> {
                 }
             }
             result.complete(loaded);
+        }
+
+        synchronized void onReplaced(long version) {
+            firstCurrentVersion = Math.max(firstCurrentVersion, version);
+        }
+
+        synchronized Loaded unread(String reason, @Nullable Throwable cause) {
+            long outdated = firstCurrentVersion - 1;
+            Row absence = outdated > 0 ? RowCodec.encodeAbsence(entityId, outdated) : null;
+            return new Loaded(absence, new Failure(reason, cause), false, true);
         }
 
         synchronized Loaded abandon() {
@@ -232,7 +251,7 @@ final class RowLoader<R> {
                 location.setStackTrace(thread.getStackTrace());
                 thread.interrupt();
             }
-            return Loaded.unread(
+            return unread(
                     "Timed out after " + TIME_LIMIT.toSeconds() + " s; the view's function or apply may be blocked",
                     location);
         }

@@ -10,6 +10,7 @@ import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
@@ -22,7 +23,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What views do on a real node, whatever its store. */
@@ -48,7 +51,7 @@ abstract class NodeViewsContract {
         Profile() {
             super("");
             on(Rename.class, rename -> save(rename.name()).thenDone());
-            on(Erase.class, erase -> forget().thenDone());
+            on(Profile.Erase.class, erase -> forget().thenDone());
         }
     }
 
@@ -57,6 +60,46 @@ abstract class NodeViewsContract {
 
         Sale() {
             waitFor("payment", Pay.class);
+        }
+    }
+
+    /** Cannot be created for the text "unreadable" while {@link #IS_BROKEN} is set. */
+    record Text(String value) {
+        static final AtomicBoolean IS_BROKEN = new AtomicBoolean();
+
+        Text {
+            if (IS_BROKEN.get() && value.equals("unreadable")) {
+                throw new IllegalArgumentException(value);
+            }
+        }
+    }
+
+    static final class Note extends DurableEntity<Note, Text> {
+        record Write(String text) implements Request<Note, Void> {}
+
+        record Erase() implements Request<Note, Void> {}
+
+        Note() {
+            super(new Text(""));
+            on(Note.Write.class, write -> save(new Text(write.text())).thenDone());
+            on(Note.Erase.class, erase -> forget().thenDone());
+        }
+    }
+
+    static final class Diary extends EventSourcedEntity<Diary, Text, Text> {
+        record Write(String text) implements Request<Diary, Void> {}
+
+        record Erase() implements Request<Diary, Void> {}
+
+        Diary() {
+            super(new Text(""));
+            on(Diary.Write.class, write -> persist(new Text(write.text())).thenDone());
+            on(Diary.Erase.class, erase -> forget().thenDone());
+        }
+
+        @Override
+        protected Text apply(Text state, Text event) {
+            return event;
         }
     }
 
@@ -150,6 +193,43 @@ abstract class NodeViewsContract {
             gate.release(1000);
             await().atMost(PATIENCE).until(() -> get(node.view(view).count()) == 42);
             assertThat(get(node.view(view).status()).failures()).isEmpty();
+        }
+    }
+
+    /** A change log may report only the last of the changes that happen while no worker runs. */
+    @Test
+    @Tag("slow")
+    void an_erased_row_goes_even_if_the_next_state_of_its_id_cannot_be_read() {
+        List<View<Text>> views = List.of(
+                View.ofState("notes", Note.class, Text.class, (id, text) -> Optional.of(text)),
+                View.ofEvents("diaries", Diary.class, Text.class, (id, text) -> Optional.of(text)));
+        Supplier<Node.Builder> withoutViews =
+                () -> builder().entity(Note.class, Note::new).entity(Diary.class, Diary::new);
+        try (Node node =
+                withoutViews.get().view(views.get(0)).view(views.get(1)).start()) {
+            node.entity(Note.class, "a").await(new Note.Write("secret"));
+            node.entity(Diary.class, "a").await(new Diary.Write("secret"));
+            views.forEach(view -> await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(view).count()) == 1));
+        }
+        try (Node node = withoutViews.get().start()) {
+            node.entity(Note.class, "a").await(new Note.Erase());
+            node.entity(Note.class, "a").await(new Note.Write("unreadable"));
+            node.entity(Diary.class, "a").await(new Diary.Erase());
+            node.entity(Diary.class, "a").await(new Diary.Write("unreadable"));
+        }
+
+        Text.IS_BROKEN.set(true);
+        try (Node node =
+                withoutViews.get().view(views.get(0)).view(views.get(1)).start()) {
+            views.forEach(view -> await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+                ViewPage<Text> page = get(node.view(view).page(5));
+                assertThat(page.failedEntities()).isEqualTo(1);
+                assertThat(page.rows()).isEmpty();
+            }));
+        } finally {
+            Text.IS_BROKEN.set(false);
         }
     }
 

@@ -3,9 +3,9 @@ package dev.muster.sharding.bridge;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.PatchedState;
 import dev.muster.sharding.core.storage.StateRebuilder;
-import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -14,6 +14,7 @@ import dev.muster.sharding.workflow.WorkflowStatuses;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
@@ -62,12 +63,6 @@ public final class CommittedStates {
     /** An event-sourced entity's state in the making. One thread at a time may use it. */
     public static final class Replay {
         private @Nullable StateRebuilder rebuilder;
-        private long bytesRead;
-
-        /** Returns the size of the snapshots and events that were read, as an upper estimate of the state's size. */
-        public long bytesRead() {
-            return bytesRead;
-        }
     }
 
     public CommittedStates(EntityTypeContext typeContext) {
@@ -78,9 +73,10 @@ public final class CommittedStates {
     /** Describes the parts of a release that can give the same stored data another state or status. */
     public static String describeInterpretation(ProtocolTable table, String typeName) {
         TypeProtocol protocol = EntityTypeAccess.get().protocolOf(table, typeName);
-        return protocol.isEventSourced()
+        String logic = protocol.isEventSourced()
                 ? "apply " + protocol.snapshotSchema().applyVersion()
                 : "steps " + protocol.steps().stream().sorted().toList();
+        return logic + "\n" + String.join("\n", protocol.describeStoredTypes());
     }
 
     /** Returns an entity id, or throws {@link IllegalArgumentException} if no entity can have it. */
@@ -105,29 +101,43 @@ public final class CommittedStates {
      * Reads a state.
      *
      * @param earlier the replay of an earlier read of this entity, which is used up; or null
+     * @param onReplaced receives versions whose predecessors have been overwritten or erased, before the application's
+     *     code gets the data that shows this, so the caller learns of them even if that code fails or blocks
      * @throws IllegalStateException if the stored data is incomplete or cannot be applied
      */
-    public Committed read(String entityId, Source source, @Nullable Replay earlier) {
-        return isEventSourced() ? rebuild(entityId, source, earlier) : readDurable(entityId, source);
+    public Committed read(String entityId, Source source, @Nullable Replay earlier, LongConsumer onReplaced) {
+        return isEventSourced()
+                ? rebuild(
+                        entityId,
+                        source,
+                        earlier,
+                        number -> onReplaced.accept(EntityGenerations.generationStart(number)))
+                : readDurable(entityId, source, onReplaced);
     }
 
-    private Committed rebuild(String entityId, Source source, @Nullable Replay earlier) {
+    /** Returns the size of a state's encoding, or {@code Integer.MAX_VALUE} if it has none. Runs its accessors. */
+    public int encodedSizeOf(Object state) {
+        try {
+            return protocol.encodeStateForDisplay(state).cbor().size();
+        } catch (RuntimeException unserializable) {
+            return Integer.MAX_VALUE;
+        }
+    }
+
+    private Committed rebuild(String entityId, Source source, @Nullable Replay earlier, LongConsumer onNumber) {
         String persistenceId = TypeStorage.persistenceIdOf(typeName(), entityId);
         Replay replay = earlier == null ? new Replay() : earlier;
         StateRebuilder.EventSource events = (from, consumer) -> source.replay(persistenceId, from, entry -> {
-            replay.bytesRead += entry.payload() instanceof StoredEvent stored
-                    ? stored.event().cbor().size()
-                    : 0;
+            onNumber.accept(entry.sequenceNr());
             consumer.accept(entry);
         });
         StateRebuilder rebuilder = replay.rebuilder;
         if (rebuilder == null || !rebuilder.catchUp(events)) {
-            replay.bytesRead = 0;
             rebuilder = StateRebuilder.replayAll(
                     typeContext.createStorage(),
                     entityId,
                     () -> typeContext.createBehavior(entityId),
-                    snapshotId -> readSnapshot(source, snapshotId, replay),
+                    snapshotId -> readSnapshot(source, snapshotId, onNumber),
                     events);
             replay.rebuilder = rebuilder;
         }
@@ -138,18 +148,17 @@ public final class CommittedStates {
         return new Committed(result.sequenceNr(), rebuilder.hasEvents(events) ? result.state() : null, false, replay);
     }
 
-    private static Optional<SelectedSnapshot> readSnapshot(Source source, String snapshotId, Replay replay) {
+    private static Optional<SelectedSnapshot> readSnapshot(Source source, String snapshotId, LongConsumer onNumber) {
         Optional<SelectedSnapshot> snapshot = source.readNewestSnapshot(snapshotId);
-        if (snapshot.isPresent() && snapshot.get().snapshot() instanceof StoredState stored) {
-            replay.bytesRead += stored.state().cbor().size();
-        }
+        snapshot.ifPresent(found -> onNumber.accept(found.metadata().sequenceNr()));
         return snapshot;
     }
 
-    private Committed readDurable(String entityId, Source source) {
+    private Committed readDurable(String entityId, Source source, LongConsumer onReplaced) {
         DurableRead read = new DurableRead(TypeStorage.persistenceIdOf(typeName(), entityId), source);
         Object stored = PatchedState.read(read::readRecord, read::replayPatches).orElse(null);
         long version = versionOf(read.revision) + Math.min(read.patchCount, (1 << PATCH_BITS) - 1);
+        onReplaced.accept(version);
         if (stored == null) {
             return new Committed(version, null, false, null);
         }

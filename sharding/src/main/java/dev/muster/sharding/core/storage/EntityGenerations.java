@@ -45,6 +45,11 @@ public final class EntityGenerations {
         return 0;
     }
 
+    /** Returns a sequence number that is at least that of the last erasure before an entry, and at most the entry's. */
+    public static long generationStart(long sequenceNr) {
+        return sequenceNr - sequenceNr % GENERATION_SPACING;
+    }
+
     /** Returns the sequence number at which a generation ends, given that of its last event. */
     static long generationEnd(long lastSequenceNr) {
         return (lastSequenceNr / GENERATION_SPACING + 1) * GENERATION_SPACING;

@@ -124,7 +124,7 @@ public final class StateRebuilder {
     }
 
     private boolean mayCoverEvents(EventSource eventSource) {
-        long generationStart = snapshotNr - snapshotNr % EntityGenerations.GENERATION_SPACING;
+        long generationStart = EntityGenerations.generationStart(snapshotNr);
         AtomicLong otherEntries = new AtomicLong();
         eventSource.replay(generationStart + 1, entry -> {
             if (entry.sequenceNr() <= snapshotNr && entry.payload() instanceof StoredDeliveryState) {

@@ -135,6 +135,16 @@ public final class TypeProtocol {
         return List.copyOf(protocolLines);
     }
 
+    /** Describes the events and the state, with their legacy versions and the types that they contain. */
+    public List<String> describeStoredTypes() {
+        TreeSet<String> lines = new TreeSet<>(events.describeContents());
+        lines.addAll(states.describeContents());
+        protocolLines.stream()
+                .filter(line -> EntitySchema.subjectOf(line).matches("(earlier )?(event .*|state)"))
+                .forEach(lines::add);
+        return List.copyOf(lines);
+    }
+
     /** Returns the schema that is compared with other releases. */
     public EntitySchema schema() {
         return schema;
