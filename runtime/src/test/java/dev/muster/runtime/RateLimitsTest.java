@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.sharding.CallHadNoEffect;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RetryAfter;
@@ -25,9 +26,13 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RateLimitsTest {
     private static final RateLimit FIVE_A_SECOND = RateLimit.perSecond("provider", 5);
+    private static final RateLimit TWO_A_SECOND = RateLimit.perSecond("provider", 2);
+    private static final RateLimit ONE_A_DAY = new RateLimit("provider", 1, Duration.ofDays(1));
     private static final RateLimit ONE_A_MINUTE = RateLimit.perMinute("provider", 1);
 
     private final List<Call> calls = new ArrayList<>();
@@ -42,6 +47,13 @@ class RateLimitsTest {
         Payment(Consumer<WorkflowStep<Plan, String>> options) {
             options.accept(step("charge", plan -> call(key -> callProvider(plan.order()))));
         }
+
+        Payment(RateLimit limit) {
+            step("charge", plan -> call(key -> callProvider(plan.order())))
+                    .limit(limit)
+                    .undo(plan -> call(key -> callProvider("refund")))
+                    .undoEvenIfUnknown();
+        }
     }
 
     final class Refund extends Workflow<Refund, Plan> {
@@ -55,6 +67,16 @@ class RateLimitsTest {
                     .undo((plan, item) -> call(key -> callProvider("refund")))
                     .limitUndo(limit);
             step("ship", plan -> refuse("sold out"));
+        }
+    }
+
+    final class Shipment extends Workflow<Shipment, Plan> {
+        Shipment() {
+            forEach("ship", plan -> List.of("a", "b"), item -> item, (plan, item) -> call(key -> callProvider(item)))
+                    .limit(TWO_A_SECOND)
+                    .concurrency(2)
+                    .undo((plan, item) -> call(key -> callProvider("return " + item)))
+                    .undoEvenIfUnknown();
         }
     }
 
@@ -165,6 +187,141 @@ class RateLimitsTest {
     }
 
     @Test
+    void a_limit_whose_owner_restarts_within_every_interval_still_makes_its_calls() {
+        run(step -> step.limit(ONE_A_DAY));
+        start(3);
+
+        for (int restart = 0; restart < 3; restart++) {
+            app.advance(Duration.ofHours(20));
+            app.restart();
+        }
+
+        assertThat(calls).hasSize(3);
+        assertWithin(ONE_A_DAY);
+    }
+
+    @Test
+    void quiet_time_after_a_restart_counts_toward_the_rest() {
+        run(step -> step.limit(ONE_A_DAY));
+        start(1);
+        app.advance(Duration.ofSeconds(1));
+        app.restart();
+        app.advance(Duration.ofHours(25));
+
+        ask("later", Payment.start(new Plan("later")));
+        app.advance(Duration.ofSeconds(1));
+
+        assertThat(calls).extracting(Call::order).containsExactly("0", "later");
+    }
+
+    @Test
+    void an_old_rate_lapses_although_its_owner_keeps_restarting() {
+        run(step -> step.limit(new RateLimit("provider", 24, Duration.ofDays(1))));
+        ask("old", Payment.start(new Plan("old")));
+        app.advance(Duration.ofSeconds(1));
+        app.switchTo(release(step -> step.limit(FIVE_A_SECOND)));
+
+        for (String order : List.of("first day", "second day")) {
+            ask(order, Payment.start(new Plan(order)));
+            app.advance(Duration.ofHours(20));
+            app.restart();
+        }
+        start(5);
+        app.advance(Duration.ofSeconds(10));
+
+        assertThat(calls).extracting(Call::order).containsAll(orders(5));
+    }
+
+    @Test
+    void calls_that_have_moved_up_the_queue_do_not_wait_for_their_old_turns_after_a_restart() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(42);
+        app.advance(Duration.ofSeconds(1));
+        orders(40).stream().skip(1).forEach(order -> ask(order, Payment.undo("canceled")));
+        app.advance(Duration.ofSeconds(1));
+
+        app.restart();
+        app.advance(Duration.ofMinutes(7));
+
+        assertThat(calls).extracting(Call::order).containsExactlyInAnyOrder("0", "40", "41");
+    }
+
+    @Test
+    void calls_that_always_fail_do_not_take_every_turn() {
+        provider = order -> order.equals("healthy")
+                ? CompletableFuture.completedFuture(order)
+                : CompletableFuture.failedFuture(new IOException("internal error"));
+        run(step -> step.limit(RateLimit.perHour("provider", 2)));
+        start(4);
+        app.advance(Duration.ofHours(3));
+
+        ask("healthy", Payment.start(new Plan("healthy")));
+        app.advance(Duration.ofHours(3));
+
+        assertThat(status("healthy").phase()).isEqualTo(Phase.DONE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {8, 10})
+    void a_call_whose_workflow_has_moved_during_its_wait_can_still_be_canceled(long seed) {
+        app = ApplicationKit.of(
+                Node.named("shop").entity(Payment.class, () -> new Payment(step -> step.limit(FIVE_A_SECOND))), seed);
+        app.injectFaults(InjectedFault.HAND_OFF);
+        start(60);
+        app.advance(Duration.ofSeconds(3));
+        app.stopFaults();
+
+        List<String> canceled = new ArrayList<>();
+        for (String order : orders(60)) {
+            app.await(app.entity(Payment.class, order)
+                    .ask(Payment.undo("canceled"))
+                    .exceptionally(alreadyDone -> null));
+            if (calls.stream().noneMatch(call -> call.order().equals(order))) {
+                canceled.add(order);
+            }
+        }
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).doesNotContainAnyElementsOf(canceled);
+    }
+
+    @Test
+    void an_undo_does_not_compensate_a_call_whose_turn_is_about_to_come() {
+        app = ApplicationKit.of(Node.named("shop").entity(Payment.class, () -> new Payment(TWO_A_SECOND)), 1);
+        start(2);
+
+        WorkflowStatus status = ask("1", Payment.undo("canceled"));
+        app.settle();
+
+        assertThat(status.phase()).isEqualTo(Phase.UNDONE);
+        assertThat(calls).extracting(Call::order).containsExactly("0");
+    }
+
+    @Test
+    void an_undo_does_not_compensate_an_item_whose_turn_is_about_to_come() {
+        app = ApplicationKit.of(Node.named("shop").entity(Shipment.class, Shipment::new), 1);
+        app.await(app.entity(Shipment.class, "a").ask(Shipment.start(new Plan("a"))));
+        app.advance(Duration.ofMillis(200));
+
+        app.await(app.entity(Shipment.class, "a").ask(Shipment.undo("canceled")));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsExactly("a", "return a");
+    }
+
+    @Test
+    void a_call_whose_turn_is_about_to_come_can_be_skipped() {
+        run(step -> step.limit(TWO_A_SECOND));
+        start(2);
+
+        WorkflowStatus status = ask("1", Payment.skip("charge"));
+        app.settle();
+
+        assertThat(status.phase()).isEqualTo(Phase.DONE);
+        assertThat(calls).extracting(Call::order).containsExactly("0");
+    }
+
+    @Test
     void an_undo_ends_the_wait_and_gives_the_turn_to_the_next_call() {
         run(step -> step.limit(ONE_A_MINUTE));
         start(10);
@@ -183,7 +340,7 @@ class RateLimitsTest {
 
     @Test
     void an_undo_prevents_a_call_whose_turn_is_about_to_come() {
-        run(step -> step.limit(RateLimit.perSecond("provider", 2)));
+        run(step -> step.limit(TWO_A_SECOND));
         start(2);
 
         ask("1", Payment.undo("canceled"));

@@ -10,12 +10,14 @@ import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.limit.RateLimitStats;
 import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.limit.Waiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** Adds what a node needs if one of its workflows declares a {@link RateLimit}. */
 public final class RateLimitSetup {
@@ -46,28 +48,18 @@ public final class RateLimitSetup {
         }
     }
 
-    /** Connects a node to the limiters. A waiting workflow of a type that the node lacks relies on its reminder. */
+    /** Connects a node to the limiters. */
     public static RateLimits connect(
             List<EntityType<?>> types,
             References references,
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             RateLimitStats stats) {
-        Map<String, EntityType<?>> workflows = new HashMap<>();
+        Map<String, Consumer<Waiter>> wakers = new HashMap<>();
         types.stream()
                 .filter(type -> Workflow.class.isAssignableFrom(type.type()))
-                .forEach(type -> workflows.put(type.name(), type));
-        return new RateLimits(
-                platform,
-                timer,
-                name -> references.entity(RateLimiter.class, name),
-                waiter -> {
-                    EntityType<?> type = workflows.get(waiter.type());
-                    if (type != null) {
-                        wake(references, type, waiter.id(), waiter.tag());
-                    }
-                },
-                stats);
+                .forEach(type -> wakers.put(type.name(), waiter -> wake(references, type, waiter.id(), waiter.tag())));
+        return new RateLimits(platform, timer, name -> references.entity(RateLimiter.class, name), wakers, stats);
     }
 
     @SuppressWarnings("unchecked") // Every workflow accepts the request.

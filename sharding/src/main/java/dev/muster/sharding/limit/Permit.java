@@ -27,6 +27,10 @@ public final class Permit {
         this.deadlineNanos = earliestGrantNanos + Rate.VALIDITY_NANOS;
     }
 
+    public String limitName() {
+        return limit.name();
+    }
+
     /** Returns whether the call may start now. Call this immediately before the call, on its thread. */
     public boolean tryUse() {
         if (isReported.get() || limits.nanoTime() - deadlineNanos >= 0) {

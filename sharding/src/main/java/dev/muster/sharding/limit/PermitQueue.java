@@ -1,6 +1,7 @@
 package dev.muster.sharding.limit;
 
 import dev.muster.membership.wire.Pure;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
 /**
@@ -26,7 +26,9 @@ import java.util.function.ToLongFunction;
  * </pre>
  *
  * <p>The queue is only in memory. A sleeping workflow has stored a reminder for a little after its expected turn, so it
- * asks again by itself if the queue or its wake-up is lost.
+ * asks again by itself if the queue or its wake-up is lost. When calls leave the queue, those whose reminders have
+ * become far too late are woken to store earlier ones. A call's place depends only on its age, so one that returns
+ * late, or to a new owner, goes ahead of younger calls even if those have been woken already.
  *
  * <p>Every request names the rate that its release declares. Each rate has a {@link RateWindow}, and a permit must
  * satisfy all of them. Times are nanoseconds since the creation of the queue. Not thread safe.
@@ -34,28 +36,40 @@ import java.util.function.ToLongFunction;
 @Pure
 final class PermitQueue {
     /** The longest time for which a request is held, and for which a woken call keeps its place. */
-    static final long MAX_HOLD_NANOS = TimeUnit.SECONDS.toNanos(3);
+    static final long MAX_HOLD_NANOS = Duration.ofSeconds(3).toNanos();
 
     /** Calls beyond this number get no place, and rely on their reminders. */
     static final int MAX_QUEUED = 100_000;
 
     static final int MAX_RATES = 8;
-    static final long MAX_SLEEP_NANOS = TimeUnit.HOURS.toNanos(1);
+    static final long MAX_SLEEP_NANOS = Duration.ofHours(1).toNanos();
 
     /** How long before its turn a call is woken. It covers the workflow's activation and one write. */
-    private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long LEAD_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** How long after its expected turn a call asks again if nothing has woken it. */
-    private static final long REMINDER_SLACK_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long REMINDER_SLACK_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final int MAX_AWAKE = 10_000;
 
-    private static final Comparator<Entry> OLDEST_FIRST = Comparator.<Entry>comparingLong(
-                    entry -> entry.waiter.sinceMillis())
-            .thenComparingLong(entry -> entry.number);
+    /**
+     * The reminders are reviewed whenever departures have shortened the queue by this time. A review covers at most
+     * the turns of half an hour, so its cost for each departure is bounded.
+     */
+    private static final long REVIEW_NANOS = Duration.ofSeconds(10).toNanos();
+
+    /** The time between two checkpoints is the owner's age, within these bounds, so a short-lived owner has some too. */
+    private static final long MIN_CHECKPOINT_NANOS = Duration.ofSeconds(10).toNanos();
+
+    static final long MAX_CHECKPOINT_NANOS = Duration.ofMinutes(10).toNanos();
+
+    private static final Comparator<Entry> OLDEST_FIRST =
+            Comparator.<Entry>comparingLong(entry -> entry.sinceMillis).thenComparingLong(entry -> entry.number);
 
     private final Map<Rate, RateWindow> windows = new LinkedHashMap<>();
     private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Integer> countsByType = new HashMap<>();
+    private final RankedSet<Entry> places = new RankedSet<>(OLDEST_FIRST);
     private final NavigableSet<Entry> asleep = new TreeSet<>(OLDEST_FIRST);
     private final NavigableSet<Entry> held = new TreeSet<>(OLDEST_FIRST);
 
@@ -67,6 +81,11 @@ final class PermitQueue {
 
     private long pausedUntilNanos;
     private long entryCount;
+    private String lastPermitId = "";
+    private long nextCheckpointNanos = MIN_CHECKPOINT_NANOS;
+
+    /** How far departures have moved the turns forward since the last review. */
+    private long gainedNanos;
 
     sealed interface Output {}
 
@@ -74,83 +93,101 @@ final class PermitQueue {
     record Grant(String key, long heldNanos) implements Output {}
 
     /** Answers the open request of a call with the time after which it asks again, unless it is woken. */
-    record Sleep(String key, long delayNanos) implements Output {}
+    record Sleep(Waiter waiter, long delayNanos) implements Output {}
 
     record Wake(Waiter waiter) implements Output {}
 
     private static final class Entry {
         private final Waiter waiter;
+        private final long sinceMillis;
         private final long number;
         private String permitId = "";
+        private long reminderNanos;
 
-        private Entry(Waiter waiter, long number) {
+        private Entry(Waiter waiter, long sinceMillis, long number) {
             this.waiter = waiter;
+            this.sinceMillis = sinceMillis;
             this.number = number;
         }
     }
 
     /** Creates the queue of a new owner, given the rates under which former owners may have granted permits. */
-    PermitQueue(List<Rate> inheritedRates) {
-        inheritedRates.forEach(rate -> windows.put(rate, new RateWindow(rate, 0, true)));
+    PermitQueue(List<StoredRate> inheritedRates) {
+        inheritedRates.forEach(stored -> windows.put(stored.rate(), new RateWindow(stored, 0)));
     }
 
-    /** Returns the rates that apply. They must be stored before {@link #advance} is called. */
-    List<Rate> rates() {
-        return List.copyOf(windows.keySet());
+    /** Returns what a new owner needs. It must be stored before {@link #advance} is called. */
+    List<StoredRate> rates() {
+        return windows.values().stream().map(RateWindow::toStored).toList();
     }
 
     int size() {
         return entries.size();
     }
 
+    boolean hasCallsOf(String workflowType) {
+        return countsByType.containsKey(workflowType);
+    }
+
     /** Queues a call, or renews its request. The result is empty if the request is held, and otherwise its answer. */
     List<Output> request(long nowNanos, Waiter waiter, Rate rate, String permitId) {
         if (!windows.containsKey(rate) && windows.size() >= MAX_RATES) {
-            return List.of(new Sleep(waiter.key(), TimeUnit.MINUTES.toNanos(1)));
+            return List.of(new Sleep(waiter, Duration.ofMinutes(1).toNanos()));
         }
         boolean mayFollowCalls = !windows.isEmpty();
-        windows.computeIfAbsent(rate, added -> new RateWindow(added, nowNanos, mayFollowCalls))
+        windows.computeIfAbsent(rate, added -> RateWindow.ofNewRate(added, nowNanos, mayFollowCalls))
                 .onRequested(nowNanos);
         Entry earlier = entries.get(waiter.key());
         boolean wasAwake = earlier != null && awakeDeadlines.containsKey(earlier);
-        leave(waiter.key());
+        remove(waiter.key());
         if (entries.size() >= MAX_QUEUED) {
-            return List.of(sleep(nowNanos, waiter, entries.size()));
+            return List.of(new Sleep(waiter, reminderDelayNanos(nowNanos, entries.size())));
         }
-        Entry entry = new Entry(waiter, earlier == null ? entryCount++ : earlier.number);
+        Entry entry = earlier == null
+                ? new Entry(waiter, waiter.sinceMillis(), entryCount++)
+                : new Entry(waiter, earlier.sinceMillis, earlier.number);
         entries.put(waiter.key(), entry);
-        int ahead = wasAwake ? held.size() : awakeDeadlines.size() + countSleepersAhead(entry);
-        if (awakeDeadlines.size() < MAX_AWAKE
-                && turnNanos(nowNanos, ahead) - nowNanos <= (wasAwake ? MAX_HOLD_NANOS : LEAD_NANOS)) {
-            entry.permitId = permitId;
-            held.add(entry);
-            awakeDeadlines.put(entry, nowNanos + MAX_HOLD_NANOS);
-            return List.of();
+        countsByType.merge(waiter.type(), 1, Integer::sum);
+        places.add(entry);
+        long waitNanos = turnNanos(nowNanos, places.countBefore(entry)) - nowNanos;
+        if (held.size() >= MAX_AWAKE || waitNanos > (wasAwake ? MAX_HOLD_NANOS : LEAD_NANOS)) {
+            return List.of(sleep(nowNanos, entry));
         }
-        asleep.add(entry);
-        return List.of(sleep(nowNanos, waiter, ahead));
+        entry.permitId = permitId;
+        held.add(entry);
+        awakeDeadlines.put(entry, nowNanos + MAX_HOLD_NANOS);
+        windows.values().forEach(RateWindow::onHeld);
+        return List.of();
     }
 
-    /** New calls join at the end, and those that return are near the front, so few entries are counted. */
-    private int countSleepersAhead(Entry entry) {
-        return asleep.higher(entry) == null
-                ? asleep.size()
-                : asleep.headSet(entry, false).size();
-    }
-
+    /** Removes a call that no longer needs a permit. */
     void leave(String key) {
+        if (remove(key)) {
+            gainedNanos = Math.min(gainedNanos + intervalNanos(), REVIEW_NANOS);
+        }
+    }
+
+    private boolean remove(String key) {
         Entry entry = entries.remove(key);
         if (entry != null) {
+            countsByType.computeIfPresent(entry.waiter.type(), (type, count) -> count == 1 ? null : count - 1);
+            places.remove(entry);
             asleep.remove(entry);
             held.remove(entry);
             awakeDeadlines.remove(entry);
         }
+        return entry != null;
     }
 
     /** Ends a permit. One that has settled already, or that a former owner granted, is ignored. */
     void report(long nowNanos, String permitId, boolean isUsed) {
-        if (openPermits.remove(permitId) != null && isUsed) {
+        if (openPermits.remove(permitId) == null) {
+            return;
+        }
+        if (isUsed) {
             windows.values().forEach(window -> window.onCallMade(nowNanos));
+        } else if (permitId.equals(lastPermitId)) {
+            windows.values().forEach(RateWindow::revokeLastGrant);
         }
     }
 
@@ -161,8 +198,17 @@ final class PermitQueue {
         return isLonger;
     }
 
-    /** Drops the rates that no call has asked for in a long time. One stays for as long as calls wait. */
-    void dropObsoleteRates(long nowNanos) {
+    /**
+     * Takes a checkpoint if one is due, and drops the rates that no call has asked for in a long time. One stays for as
+     * long as calls wait.
+     */
+    void updateRates(long nowNanos) {
+        if (nowNanos >= nextCheckpointNanos) {
+            nextCheckpointNanos = nowNanos + Math.min(nowNanos, MAX_CHECKPOINT_NANOS);
+            if (held.isEmpty()) {
+                windows.values().forEach(window -> window.checkpoint(nowNanos));
+            }
+        }
         for (RateWindow window : windows.values().stream()
                 .sorted(Comparator.comparingLong(RateWindow::obsoleteAtNanos))
                 .toList()) {
@@ -190,10 +236,29 @@ final class PermitQueue {
             awakeDeadlines.put(entry, nowNanos + MAX_HOLD_NANOS);
             outputs.add(new Wake(entry.waiter));
         }
+        if (gainedNanos >= REVIEW_NANOS) {
+            gainedNanos = 0;
+            reviewReminders(nowNanos, outputs);
+        }
         return outputs;
     }
 
-    /** Returns when {@link #advance} or {@link #dropObsoleteRates} has work, or {@code Long.MAX_VALUE} for never. */
+    /** Wakes the calls whose reminders are more than twice as late as they should be. They stay in their places. */
+    private void reviewReminders(long nowNanos, List<Output> outputs) {
+        int callsAhead = awakeDeadlines.size();
+        for (Entry entry : asleep) {
+            long delayNanos = reminderDelayNanos(nowNanos, callsAhead++);
+            if (2 * delayNanos >= MAX_SLEEP_NANOS) {
+                return;
+            }
+            if (entry.reminderNanos - nowNanos > 2 * delayNanos) {
+                entry.reminderNanos = nowNanos + delayNanos;
+                outputs.add(new Wake(entry.waiter));
+            }
+        }
+    }
+
+    /** Returns when {@link #advance} or {@link #updateRates} has work, or {@code Long.MAX_VALUE} for never. */
     long nextDueNanos(long nowNanos) {
         long dueNanos = Math.min(nextWakeNanos(nowNanos), held.isEmpty() ? Long.MAX_VALUE : nextPermitNanos(nowNanos));
         if (!awakeDeadlines.isEmpty()) {
@@ -205,7 +270,7 @@ final class PermitQueue {
         for (RateWindow window : windows.values()) {
             dueNanos = mayDropRate() ? Math.min(dueNanos, window.obsoleteAtNanos()) : dueNanos;
         }
-        return dueNanos;
+        return windows.isEmpty() ? dueNanos : Math.min(dueNanos, nextCheckpointNanos);
     }
 
     /** A permit whose report is lost may have been used at its last moment. */
@@ -222,28 +287,34 @@ final class PermitQueue {
             Entry entry = awakeDeadlines.keySet().iterator().next();
             awakeDeadlines.remove(entry);
             if (held.remove(entry)) {
-                outputs.add(sleep(nowNanos, entry.waiter, awakeDeadlines.size() + countSleepersAhead(entry)));
-                asleep.add(entry);
+                outputs.add(sleep(nowNanos, entry));
             } else {
-                entries.remove(entry.waiter.key());
+                remove(entry.waiter.key());
             }
         }
     }
 
     private void grant(long nowNanos, Entry entry, List<Output> outputs) {
         long requestNanos = awakeDeadlines.getOrDefault(entry, 0L) - MAX_HOLD_NANOS;
-        leave(entry.waiter.key());
+        remove(entry.waiter.key());
+        lastPermitId = entry.permitId;
         openPermits.remove(entry.permitId); // Keeps the order if a request was delivered twice.
         openPermits.put(entry.permitId, nowNanos);
         windows.values().forEach(window -> window.onGranted(nowNanos));
         outputs.add(new Grant(entry.waiter.key(), nowNanos - requestNanos));
     }
 
+    private Sleep sleep(long nowNanos, Entry entry) {
+        long delayNanos = reminderDelayNanos(nowNanos, places.countBefore(entry));
+        entry.reminderNanos = nowNanos + delayNanos;
+        asleep.add(entry);
+        return new Sleep(entry.waiter, delayNanos);
+    }
+
     /** The reminder is a tenth late, because a busy limit grants slightly fewer permits than its rate. */
-    private Sleep sleep(long nowNanos, Waiter waiter, int callsAhead) {
+    private long reminderDelayNanos(long nowNanos, int callsAhead) {
         long expectedNanos = turnNanos(nowNanos, callsAhead) - nowNanos;
-        return new Sleep(
-                waiter.key(), Math.min(expectedNanos + expectedNanos / 10 + REMINDER_SLACK_NANOS, MAX_SLEEP_NANOS));
+        return Math.min(expectedNanos + expectedNanos / 10 + REMINDER_SLACK_NANOS, MAX_SLEEP_NANOS);
     }
 
     private long nextWakeNanos(long nowNanos) {

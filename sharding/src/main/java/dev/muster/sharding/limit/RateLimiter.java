@@ -2,6 +2,7 @@ package dev.muster.sharding.limit;
 
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
@@ -17,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entity that runs the {@link PermitQueue} of one rate limit, whose name is its id. It writes only when a rate
- * comes into use or becomes obsolete, and for a pause. A permit costs no write.
+ * The entity that runs the {@link PermitQueue} of one rate limit, whose name is its id. It writes for a pause, when a
+ * rate comes into use or becomes obsolete, and around a checkpoint of a quiet limit. A busy limit does not write.
  */
 @Wire(RateLimiter.TYPE_NAME)
 public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.State> implements EnvironmentUser {
@@ -26,8 +27,16 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
 
     private static final String TIMER = "advance";
 
+    /** Activates the entity on a new owner that gets no request, because only an active one counts quiet time. */
+    private static final String REMINDER = "resume";
+
+    private static final Duration REMINDER_DELAY = Duration.ofNanos(2 * PermitQueue.MAX_CHECKPOINT_NANOS);
+
     /** The requests that the queue holds, by the key of their call. */
     private final Map<String, Waiting<Answer>> heldRequests = new HashMap<>();
+
+    /** By the type of workflow. */
+    private final Map<String, WakeupRelay> relays = new HashMap<>();
 
     /** Has no initializer, because the superclass's constructor sets it. */
     private @Nullable Supplier<EntityEnvironment> environment;
@@ -43,7 +52,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
      * @param pauseMillis its length, which bounds what a new owner with a slower clock takes over
      */
     @Wire("RateLimit.State")
-    record State(List<Rate> rates, long pausedUntilMillis, long pauseMillis) {}
+    record State(List<StoredRate> rates, long pausedUntilMillis, long pauseMillis) {}
 
     /** Asks for a permit, whose id the caller chooses. */
     @Wire("Acquire")
@@ -53,9 +62,10 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
      * The reply to {@link Acquire}.
      *
      * @param nanos for a permit, how long the request was held before the grant; otherwise when to ask again
+     * @param needsCollector whether the call's wake-up has to be fetched with {@link Collect}
      */
     @Wire("RateLimit.Answer")
-    record Answer(boolean isGranted, long nanos) {}
+    record Answer(boolean isGranted, long nanos, boolean needsCollector) {}
 
     /** Reports that the call of a permit has been made, or never will be. */
     @Wire("Report")
@@ -66,6 +76,13 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
 
     @Wire("Pause")
     record Pause(long millis) implements Request<RateLimiter, Void> {}
+
+    /** Asks for the wake-ups of a type of workflow that the owner lacks. */
+    @Wire("Collect")
+    record Collect(String type) implements Request<RateLimiter, WakeupRelay.Batch> {}
+
+    @Wire("Flush")
+    record Flush(String type) implements Request<RateLimiter, Void> {}
 
     @Wire("Advance")
     record Advance() implements Request<RateLimiter, Void> {}
@@ -83,8 +100,17 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             return advanceOrStoreRates();
         });
         on(Pause.class, this::onPause);
+        on(Collect.class, collect -> {
+            WakeupRelay relay = relayOf(collect.type());
+            flushAfter(relay.hasPending() ? 0 : PermitQueue.MAX_HOLD_NANOS, collect.type());
+            return replyLater(relay.replaceCollector());
+        });
+        on(Flush.class, flush -> {
+            relayOf(flush.type()).flush(queue.hasCallsOf(flush.type()));
+            return done();
+        });
         on(Advance.class, advance -> {
-            queue.dropObsoleteRates(nowNanos());
+            queue.updateRates(nowNanos());
             return advanceOrStoreRates();
         });
     }
@@ -100,6 +126,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
         queue = new PermitQueue(state().rates());
         long remainingMillis = state().pausedUntilMillis() - now().toEpochMilli();
         queue.pause(0, TimeUnit.MILLISECONDS.toNanos(Math.min(Math.max(0, remainingMillis), state().pauseMillis())));
+        advanceSoon();
     }
 
     @Override
@@ -136,7 +163,11 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             return done();
         }
         advanceSoon();
-        return save(new State(queue.rates(), state().pausedUntilMillis(), state().pauseMillis()))
+        List<StoredRate> rates = queue.rates();
+        Persisted<State> write = save(new State(rates, state().pausedUntilMillis(), state().pauseMillis()));
+        return (rates.isEmpty()
+                        ? write.cancelReminder(REMINDER)
+                        : write.remind(REMINDER, REMINDER_DELAY, new Advance()))
                 .thenDone();
     }
 
@@ -167,23 +198,44 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
         Answer current = null;
         for (PermitQueue.Output output : outputs) {
             if (output instanceof PermitQueue.Grant grant) {
-                Answer answer = new Answer(true, grant.heldNanos());
+                Answer answer = new Answer(true, grant.heldNanos(), false);
                 answerHeldRequest(grant.key(), answer);
                 current = grant.key().equals(currentKey) ? answer : current;
             } else if (output instanceof PermitQueue.Sleep sleep) {
-                Answer answer = new Answer(false, sleep.delayNanos());
-                answerHeldRequest(sleep.key(), answer);
-                current = sleep.key().equals(currentKey) ? answer : current;
+                Waiter waiter = sleep.waiter();
+                Answer answer = new Answer(false, sleep.delayNanos(), !limits().canWake(waiter.type()));
+                answerHeldRequest(waiter.key(), answer);
+                current = waiter.key().equals(currentKey) ? answer : current;
             } else if (output instanceof PermitQueue.Wake wake) {
-                limits().wake(wake.waiter());
+                wake(wake.waiter());
             }
         }
         return current;
     }
 
+    private void wake(Waiter waiter) {
+        if (limits().canWake(waiter.type())) {
+            limits().wake(waiter);
+            return;
+        }
+        WakeupRelay relay = relayOf(waiter.type());
+        if (!relay.hasPending()) {
+            flushAfter(0, waiter.type());
+        }
+        relay.add(waiter);
+    }
+
+    private WakeupRelay relayOf(String type) {
+        return relays.computeIfAbsent(type, any -> new WakeupRelay());
+    }
+
+    private void flushAfter(long delayNanos, String type) {
+        timers().after("flush " + type, Duration.ofNanos(delayNanos), new Flush(type));
+    }
+
     /** Ends a request that a newer message about the same call has replaced. */
     private void dismissRequest(String key) {
-        answerHeldRequest(key, new Answer(false, RateLimits.SHORT_SLEEP.toNanos()));
+        answerHeldRequest(key, new Answer(false, RateLimits.SHORT_SLEEP.toNanos(), false));
     }
 
     private void answerHeldRequest(String key, Answer answer) {

@@ -8,6 +8,8 @@ import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,11 +38,16 @@ public final class RateLimits {
     private final Platform platform;
     private final BiConsumer<Duration, Runnable> timer;
     private final Function<String, EntityRef<RateLimiter>> limiters;
-    private final Consumer<Waiter> waker;
+    private final Map<String, Consumer<Waiter>> wakers;
     private final RateLimitStats stats;
 
     /** The end of the longest pause that each limit has yet to confirm. */
     private final Map<String, Long> unconfirmedPauses = new ConcurrentHashMap<>();
+
+    private final Set<Collector> collectors = ConcurrentHashMap.newKeySet();
+
+    /** Fetches the wake-ups of one type of workflow from one limit; see {@link WakeupRelay}. */
+    private record Collector(String limitName, String type) {}
 
     /** The environment of entities that use rate limits. */
     public interface Host {
@@ -61,18 +68,18 @@ public final class RateLimits {
     /**
      * Creates the access of one node.
      *
-     * @param waker makes a waiting workflow ask again. It may fail, or do nothing
+     * @param wakers for each type of workflow that this node can send to, what makes a waiting one ask again
      */
     public RateLimits(
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             Function<String, EntityRef<RateLimiter>> limiters,
-            Consumer<Waiter> waker,
+            Map<String, Consumer<Waiter>> wakers,
             RateLimitStats stats) {
         this.platform = platform;
         this.timer = timer;
         this.limiters = limiters;
-        this.waker = waker;
+        this.wakers = wakers;
         this.stats = stats;
     }
 
@@ -90,9 +97,27 @@ public final class RateLimits {
                         callback.accept(new Decision(
                                 new Permit(this, limit, permitId, sentNanos + answer.nanos()), SHORT_SLEEP));
                     } else {
+                        Collector collector = new Collector(limit.name(), waiter.type());
+                        if (answer.needsCollector() && collectors.add(collector)) {
+                            collect(collector);
+                        }
                         callback.accept(new Decision(null, Duration.ofNanos(answer.nanos())));
                     }
                 });
+    }
+
+    /** After a failure, the next call that asks the limit starts the collector again. */
+    private void collect(Collector collector) {
+        ask(collector.limitName(), new RateLimiter.Collect(collector.type())).whenComplete((batch, failure) -> {
+            if (failure != null || batch.isLast()) {
+                collectors.remove(collector);
+            } else {
+                collect(collector);
+            }
+            if (failure == null) {
+                batch.waiters().forEach(this::wake);
+            }
+        });
     }
 
     private Decision onUnreachable(RateLimit limit, Waiter waiter, Throwable failure, boolean wasFailing) {
@@ -148,7 +173,12 @@ public final class RateLimits {
         tryTo("send a message to a rate limit", () -> limiters.apply(limitName).tell(request));
     }
 
+    boolean canWake(String workflowType) {
+        return wakers.containsKey(workflowType);
+    }
+
     void wake(Waiter waiter) {
+        Consumer<Waiter> waker = Objects.requireNonNull(wakers.get(waiter.type()));
         tryTo("wake a workflow that waits for a rate limit", () -> waker.accept(waiter));
     }
 

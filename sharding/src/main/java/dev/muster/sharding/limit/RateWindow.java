@@ -15,11 +15,18 @@ import java.util.Deque;
  * <p>The second rule lets a new owner continue without knowing the former owner's permits. At worst those were granted
  * one interval apart right up to the takeover, and were used as late as possible. The new owner waits until the last of
  * them has settled, plus a margin and an interval. Any n + 1 calls of both owners then span at least n intervals, which
- * is a period. Not thread safe.
+ * is a period.
+ *
+ * <p>That rest can last a day, and so can the time until an unused rate is dropped. A checkpoint therefore notes how
+ * much of both has passed, and a new owner continues from there. The notes are reset, and stored, before the next
+ * permit. They are durations, so no two clocks are compared. Not thread safe.
  */
 @Pure
 final class RateWindow {
     private static final long MIN_RETENTION_NANOS = 60_000_000_000L;
+
+    /** A checkpoint ignores shorter times, so that a busy limit never writes. */
+    private static final long MIN_NOTED_NANOS = 10_000_000_000L;
 
     private final Rate rate;
 
@@ -27,14 +34,41 @@ final class RateWindow {
     private final Deque<Long> callNanos = new ArrayDeque<>();
 
     private long nextSlotNanos;
+    private long slotOfLastGrantNanos;
+    private long lastGrantNanos;
     private long lastRequestNanos;
+    private long restedMillis;
+    private long unusedMillis;
 
-    /** Creates a window that assumes the worst about the past if {@code mayFollowCalls} is set. */
-    RateWindow(Rate rate, long nowNanos, boolean mayFollowCalls) {
-        this.rate = rate;
-        this.lastRequestNanos = nowNanos;
-        this.nextSlotNanos =
-                nowNanos + (mayFollowCalls ? rate.settleNanos() + rate.marginNanos() + rate.intervalNanos() : 0);
+    /** Creates a window that assumes the worst about the past, as far as the stored times allow it. */
+    RateWindow(StoredRate stored, long nowNanos) {
+        this.rate = stored.rate();
+        this.restedMillis = stored.restedMillis();
+        this.unusedMillis = stored.unusedMillis();
+        this.lastGrantNanos = nowNanos - restedMillis * Rate.NANOS_PER_MILLI;
+        this.lastRequestNanos = nowNanos - unusedMillis * Rate.NANOS_PER_MILLI;
+        this.nextSlotNanos = Math.max(nowNanos, lastGrantNanos + rate.restNanos());
+        this.slotOfLastGrantNanos = nextSlotNanos;
+    }
+
+    /** Creates the window of a rate that has just come into use. It rests first if {@code mayFollowCalls} is set. */
+    static RateWindow ofNewRate(Rate rate, long nowNanos, boolean mayFollowCalls) {
+        long restedMillis = mayFollowCalls ? 0 : rate.restNanos() / Rate.NANOS_PER_MILLI + 1;
+        return new RateWindow(new StoredRate(rate, restedMillis, 0), nowNanos);
+    }
+
+    StoredRate toStored() {
+        return new StoredRate(rate, restedMillis, unusedMillis);
+    }
+
+    /** Notes the times that have passed. No request may be held, because its permit would make them wrong. */
+    void checkpoint(long nowNanos) {
+        restedMillis = millisToNote(nowNanos - lastGrantNanos, rate.restNanos());
+        unusedMillis = millisToNote(nowNanos - lastRequestNanos, retentionNanos());
+    }
+
+    private static long millisToNote(long passedNanos, long neededNanos) {
+        return passedNanos < MIN_NOTED_NANOS ? 0 : Math.min(passedNanos, neededNanos) / Rate.NANOS_PER_MILLI;
     }
 
     Rate rate() {
@@ -59,9 +93,22 @@ final class RateWindow {
 
     void onRequested(long nowNanos) {
         lastRequestNanos = nowNanos;
+        unusedMillis = 0;
+    }
+
+    /** Is called when a request of any rate is held, so that a permit may follow. */
+    void onHeld() {
+        restedMillis = 0;
+    }
+
+    /** Frees the turn of the latest permit, which was not used. */
+    void revokeLastGrant() {
+        nextSlotNanos = slotOfLastGrantNanos;
     }
 
     void onGranted(long nowNanos) {
+        lastGrantNanos = nowNanos;
+        slotOfLastGrantNanos = nextSlotNanos;
         // Only a timer's lateness is made up for. After an idle time, the next permit waits for a full interval.
         boolean isCatchingUp = nowNanos - nextSlotNanos <= rate.marginNanos() + rate.intervalNanos();
         nextSlotNanos = (isCatchingUp ? Math.max(nextSlotNanos, nowNanos - rate.marginNanos()) : nowNanos)
@@ -75,8 +122,11 @@ final class RateWindow {
 
     /** Returns when no call that asked for this rate can count anymore, so that the window may be dropped. */
     long obsoleteAtNanos() {
-        return lastRequestNanos
-                + Math.max(MIN_RETENTION_NANOS, PermitQueue.MAX_HOLD_NANOS + rate.settleNanos() + rate.periodNanos());
+        return lastRequestNanos + retentionNanos();
+    }
+
+    private long retentionNanos() {
+        return Math.max(MIN_RETENTION_NANOS, PermitQueue.MAX_HOLD_NANOS + rate.settleNanos() + rate.periodNanos());
     }
 
     private void dropOldCalls(long nowNanos) {

@@ -129,6 +129,7 @@ final class FanOut<P> {
                     && !branch.saga().isFailing()
                     && branch.progress().phase() == SagaPhase.RUNNING) {
                 SagaHistory.Failure failure = saga.failure();
+                transition.withdrawUnsentCall(branch);
                 if (wouldCompensateUnsentCall(branch)) {
                     branch.saga().failWithoutEffect(failure.cause(), failure.reason(), context.nowMillis());
                 } else {

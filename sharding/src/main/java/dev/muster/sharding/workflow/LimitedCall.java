@@ -6,6 +6,7 @@ import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,19 +16,35 @@ import org.jspecify.annotations.Nullable;
  * its validity. Thread safe.
  */
 final class LimitedCall {
+    private static final RateLimits.Decision NO_PERMIT = new RateLimits.Decision(null, RateLimits.SHORT_SLEEP);
+
     private final StepAction.Call call;
     private final ServiceCallAttempt.Target target;
     private final RateLimit limit;
     private final boolean isResumed;
+    private final PipeSink pipe;
+    private final Supplier<Object> decisionRequest;
     private RateLimits.@Nullable Decision decision;
     private boolean isWoken;
-    private boolean isAbandoned;
 
-    LimitedCall(StepAction.Call call, ServiceCallAttempt.Target target, RateLimit limit, boolean isResumed) {
+    /**
+     * Creates an attempt.
+     *
+     * @param decisionRequest makes the workflow call {@link #pollDecision}
+     */
+    LimitedCall(
+            StepAction.Call call,
+            ServiceCallAttempt.Target target,
+            RateLimit limit,
+            boolean isResumed,
+            PipeSink pipe,
+            Supplier<Object> decisionRequest) {
         this.call = call;
         this.target = target;
         this.limit = limit;
         this.isResumed = isResumed;
+        this.pipe = pipe;
+        this.decisionRequest = decisionRequest;
     }
 
     StepAction.Call call() {
@@ -47,17 +64,26 @@ final class LimitedCall {
         return isResumed;
     }
 
-    void onDecided(RateLimits.Decision decided, PipeSink pipe, Supplier<Object> request) {
-        boolean isUnwanted;
+    void onDecided(RateLimits.Decision decided) {
+        if (!tryDecide(decided, decisionRequest)) {
+            giveBack(decided);
+        }
+    }
+
+    /** Ends the wait for the limit's decision as if the call had just missed its turn. */
+    void stopWaiting() {
+        tryDecide(NO_PERMIT, decisionRequest);
+    }
+
+    private boolean tryDecide(RateLimits.Decision decided, Supplier<Object> request) {
         synchronized (this) {
+            if (decision != null) {
+                return false;
+            }
             decision = decided;
-            isUnwanted = isAbandoned;
         }
-        Permit permit = decided.permit();
-        if (isUnwanted && permit != null) {
-            permit.giveBack();
-        }
-        pipe.accept(isUnwanted ? Workflow::status : request);
+        pipe.accept(request);
+        return true;
     }
 
     /**
@@ -73,11 +99,13 @@ final class LimitedCall {
 
     /** Gives the permit back, now or when it arrives. The call must not have been started. */
     void abandon() {
-        Permit permit;
-        synchronized (this) {
-            isAbandoned = true;
-            permit = decision == null ? null : decision.permit();
+        if (!tryDecide(NO_PERMIT, Workflow::status)) {
+            giveBack(Objects.requireNonNull(pollDecision()));
         }
+    }
+
+    private static void giveBack(RateLimits.Decision unused) {
+        Permit permit = unused.permit();
         if (permit != null) {
             permit.giveBack();
         }

@@ -118,6 +118,7 @@ public final class ServiceCallAttempt {
         PipeSink sink = Objects.requireNonNull(pipe.get());
         interrupt = PipeCalls.startBlocking(
                 sink,
+                permit == null ? "" : permit.limitName(),
                 () -> {
                     // While this call was waiting for a thread, another instance of the workflow may have moved on and
                     // compensated the step.

@@ -9,16 +9,19 @@ import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.limit.Waiter;
+import dev.muster.sharding.workflow.saga.SagaHistory;
 import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -30,13 +33,15 @@ final class ServiceCalls {
     private final Map<String, ServiceCallAttempt> attempts = new HashMap<>();
 
     /** The calls that need a permit, from their request for it until they are abandoned. */
-    private final Map<String, LimitedCall> limitedCalls = new HashMap<>();
+    private final Map<String, LimitedCall> limitedCalls = new LinkedHashMap<>();
 
     /** When each attempt times out that began later than stored, after an interruption or a wait for its permit. */
     private final Map<String, Instant> lateTimeouts = new HashMap<>();
 
     /** The interrupted calls that the step function has not returned again. */
     private final Set<String> interrupted = new HashSet<>();
+
+    private boolean isDraining;
 
     ServiceCalls(WorkflowContext<?> context) {
         this.context = context;
@@ -61,12 +66,20 @@ final class ServiceCalls {
             if (limit == null || limits == null) {
                 start(call, target, pipe, isResumed, null);
             } else {
-                requestPermit(limits, new LimitedCall(call, target, limit, isResumed), pipe);
+                requestPermit(
+                        limits,
+                        new LimitedCall(
+                                call,
+                                target,
+                                limit,
+                                isResumed,
+                                pipe,
+                                () -> context.host().createCallCompletedRequest(target.tag(), 0, "", false)));
             }
         });
     }
 
-    private void requestPermit(RateLimits limits, LimitedCall call, PipeSink pipe) {
+    private void requestPermit(RateLimits limits, LimitedCall call) {
         ServiceCallAttempt.Target target = call.target();
         limitedCalls.put(target.idempotencyKey(), call);
         Waiter waiter = new Waiter(
@@ -74,9 +87,48 @@ final class ServiceCalls {
                 context.name().type(),
                 context.name().id(),
                 target.tag(),
-                target.progress().sinceMillis());
-        Supplier<Object> request = () -> context.host().createCallCompletedRequest(target.tag(), 0, "", false);
-        limits.acquire(call.limit(), waiter, decision -> call.onDecided(decision, pipe, request));
+                waitingSinceMillis(target.progress()));
+        limits.acquire(call.limit(), waiter, call::onDecided);
+    }
+
+    /**
+     * A retry queues from its last failure, or calls that always fail would take every turn. Only the history stores
+     * that time, and a later entry there merely costs the call some places if it has to queue anew.
+     */
+    private long waitingSinceMillis(SagaProgress progress) {
+        List<SagaHistory.Entry> history = context.storedState().historyOrEmpty().entries();
+        return progress.failures() == 0 || history.isEmpty()
+                ? progress.sinceMillis()
+                : Math.max(
+                        progress.sinceMillis(), history.get(history.size() - 1).at());
+    }
+
+    /**
+     * Makes the calls that wait in memory store their waits, because the next owner would have to assume that they were
+     * made. Returns whether none is left.
+     */
+    boolean drain() {
+        isDraining = true;
+        List<LimitedCall> unsent = limitedCalls.keySet().stream()
+                .map(this::findUnsent)
+                .filter(Objects::nonNull)
+                .toList();
+        unsent.forEach(LimitedCall::stopWaiting);
+        return unsent.isEmpty();
+    }
+
+    /** Returns whether the workflow is about to move, so that a limited call should be left to the next owner. */
+    boolean isDraining() {
+        return isDraining;
+    }
+
+    /** Gives back the permits that this instance can no longer use. */
+    void onStopped() {
+        limitedCalls.forEach((key, call) -> {
+            if (!hasAttempt(key)) {
+                call.abandon();
+            }
+        });
     }
 
     /** Starts a call when the current handler returns, so that it runs on the workflow's thread and under its lease. */

@@ -128,6 +128,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
      * that could complete the workflow.
      */
     void failStep(UndoContext.Cause cause, String reason) {
+        transition.withdrawUnsentCall(main);
         SagaProgress progress = main.progress();
         StepDefinition<P, ?> step = main.definition();
         boolean mayHaveSignal = progress.phase() == SagaPhase.RUNNING
@@ -169,7 +170,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         Duration remaining = context.calls().remainingTime(run.idempotencyKey());
         LimitedCall unsent = context.calls().findUnsent(run.idempotencyKey());
         if (unsent != null && progress.awaited() == AwaitedInput.CALL) {
-            postpone(run, unsent, RateLimits.SHORT_SLEEP); // An attempt that has not begun cannot time out.
+            run.postpone(unsent, RateLimits.SHORT_SLEEP, context.nowMillis()); // It has not begun, so it is not late.
         } else if (remaining != null) {
             run.setRemainingCallTime(remaining);
         } else if (context.calls().isInterrupted(run.idempotencyKey())) {
@@ -226,17 +227,15 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
                 && run.saga().isFailing()
                 && !progress.isUnclear()
                 && !call.isResumed();
-        if (permit != null && !isCanceled && !context.calls().hasAttempt(run.idempotencyKey())) {
+        if (permit != null
+                && !isCanceled
+                && !context.calls().isDraining()
+                && !context.calls().hasAttempt(run.idempotencyKey())) {
             context.calls().startWithPermit(call, permit);
             return new Effect.Done();
         }
-        postpone(run, call, decision.sleep());
+        run.postpone(call, decision.sleep(), context.nowMillis());
         return transition.toWrite().thenDone();
-    }
-
-    private void postpone(StepRun<P> run, LimitedCall call, Duration delay) {
-        run.saga().onCallPostponed(call.limit().name(), call.isResumed(), context.nowMillis());
-        run.setRetryDelay(delay);
     }
 
     /** Returns the result of a run's current step if it has arrived on this node but has not been stored yet. */

@@ -82,6 +82,12 @@ abstract class StepRun<P> {
         retryDelay = delay;
     }
 
+    /** Stores the wait of a call that has not been made, until the limit wakes it or the delay has passed. */
+    final void postpone(LimitedCall call, Duration delay, long nowMillis) {
+        saga.onCallPostponed(call.limit().name(), call.isResumed(), nowMillis);
+        retryDelay = delay;
+    }
+
     /** Returns a time that is at least as long as the wait for the next attempt. */
     final long longestWaitMillis() {
         Duration delay = retryDelay() == null && progress().waitsForLimit() ? RateLimits.MAX_SLEEP : retryDelay();

@@ -5,6 +5,7 @@ import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
@@ -304,6 +305,20 @@ final class Transition<P> {
                 action instanceof StepAction.ConditionFalse
                         ? context.definition().graph().successorOf(name)
                         : name);
+    }
+
+    /**
+     * Postpones a call that is stored as in flight but still waits for its permit, so that a failure or a skip of its
+     * step does not have to assume that it was made.
+     */
+    void withdrawUnsentCall(StepRun<P> run) {
+        boolean isInFlight =
+                run.progress().awaited() == AwaitedInput.CALL && !(run.action() instanceof StepAction.Call);
+        LimitedCall unsent = isInFlight ? context.calls().findUnsent(run.idempotencyKey()) : null;
+        if (unsent != null
+                && (run.progress().phase() == SagaPhase.UNDOING || !run.saga().isFailing())) {
+            run.postpone(unsent, RateLimits.SHORT_SLEEP, context.nowMillis());
+        }
     }
 
     /** Completes a step that did nothing or has paused, unless its {@code keep} function fails. */

@@ -80,6 +80,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         if (runs.isEmpty()) {
             return reject("is not at the step [" + step + "]");
         }
+        runs.forEach(transition::withdrawUnsentCall);
         StepDefinition<P, ?> definition = transition.main().definition();
         String problem = findProblemWithTarget(step, target);
         if (problem != null) {

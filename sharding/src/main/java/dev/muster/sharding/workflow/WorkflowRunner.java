@@ -16,6 +16,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowStart;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread safe; confined to the workflow's entity.
  */
-public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyHandler {
+public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyHandler, Drainable {
     /** How long a workflow that has not been started keeps the replies that it has stored. */
     private static final Duration UNSTARTED_RETENTION = Duration.ofHours(1);
 
@@ -65,6 +66,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         WorkflowRunner<P> runner = new WorkflowRunner<>(behavior, host, definition);
         behavior.initDurableState(runner.initialState);
         behavior.handlers().setTaggedReplyHandler(runner);
+        behavior.setDrainable(runner);
         return runner;
     }
 
@@ -113,6 +115,18 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     public void resume() {
         if (!context().storedState().progress().step().isEmpty()) {
             inputs().resume();
+        }
+    }
+
+    @Override
+    public boolean drain() {
+        return context == null || context.calls().drain();
+    }
+
+    @Override
+    public void onStopped() {
+        if (context != null) {
+            context.calls().onStopped();
         }
     }
 

@@ -65,6 +65,40 @@ class PermitQueueTest {
         }
     }
 
+    /** Owners live for seconds or hours, and only what they have stored before a grant reaches the next one. */
+    @ParameterizedTest
+    @CsvSource({"1, 60000", "4, 600000", "2, 3600000"})
+    void short_lived_owners_keep_a_slow_rate_and_use_it(int count, long periodMillis) {
+        Rate rate = new Rate(count, periodMillis);
+        SplittableRandom random = new SplittableRandom(count);
+        List<Long> calls = new ArrayList<>();
+        long end = 100 * periodMillis * MILLI;
+
+        for (long origin = 0; origin < end; ) {
+            long lifetime = random.nextLong(rate.intervalNanos() * (random.nextInt(10) == 0 ? 5 : 1));
+            for (long now = 0; now < lifetime; now += random.nextLong(2 * SECOND)) {
+                queue.updateRates(now);
+                if (random.nextInt(4) > 0) {
+                    request(now, "call", rate);
+                }
+                for (PermitQueue.Output output : queue.advance(now)) {
+                    if (output instanceof PermitQueue.Grant && random.nextInt(10) == 0) {
+                        queue.report(now, "call", false);
+                    } else if (output instanceof PermitQueue.Grant) {
+                        calls.add(origin + now + (random.nextBoolean() ? Rate.VALIDITY_NANOS + rate.marginNanos() : 0));
+                    }
+                }
+            }
+            queue = new PermitQueue(queue.rates());
+            origin += lifetime;
+        }
+
+        assertThat(calls).hasSizeGreaterThan(50 * count);
+        for (int last = count; last < calls.size(); last++) {
+            assertThat(calls.get(last) - calls.get(last - count)).isGreaterThan(periodMillis * MILLI);
+        }
+    }
+
     @Test
     void a_woken_call_that_does_not_return_loses_its_place_to_the_next() {
         queue.pause(0, 10 * SECOND);
@@ -72,6 +106,7 @@ class PermitQueueTest {
 
         List<PermitQueue.Output> outputs = new ArrayList<>();
         for (long now = 0; now < 20 * SECOND; now = queue.nextDueNanos(now)) {
+            queue.updateRates(now);
             outputs.addAll(queue.advance(now));
         }
 
@@ -82,6 +117,46 @@ class PermitQueueTest {
     }
 
     @Test
+    void a_call_that_returns_late_goes_ahead_of_younger_ones_that_have_been_woken() {
+        queue.pause(0, 10 * SECOND);
+        for (int age = 0; age < 10; age++) {
+            queue.request(0, waiter("call " + age, age), ONE_A_SECOND, "permit " + age);
+        }
+        queue.advance(10 * SECOND);
+        queue.advance(14 * SECOND);
+
+        queue.request(14 * SECOND, waiter("call 0", 0), ONE_A_SECOND, "late");
+
+        assertThat(queue.advance(14 * SECOND)).contains(new PermitQueue.Grant("call 0", 0));
+    }
+
+    @Test
+    void an_unused_permit_frees_its_turn() {
+        Rate hourly = new Rate(1, 3_600_000);
+        request(0, "unused", hourly);
+        queue.advance(0);
+
+        queue.report(SECOND, "unused", false);
+        request(SECOND, "next", hourly);
+
+        assertThat(queue.advance(SECOND)).containsExactly(new PermitQueue.Grant("next", 0));
+    }
+
+    @Test
+    void a_busy_limit_has_nothing_new_to_store() {
+        request(0, "call", ONE_A_SECOND);
+        List<StoredRate> stored = queue.rates();
+
+        for (long now = 0; now < 3600 * SECOND; now += 2 * SECOND) {
+            queue.updateRates(now);
+            assertThat(queue.rates()).isEqualTo(stored);
+            request(now, "call", ONE_A_SECOND);
+            queue.advance(now);
+            queue.report(now, "call", true);
+        }
+    }
+
+    @Test
     void a_full_queue_sends_further_calls_to_sleep_without_a_place() {
         for (int number = 0; number < PermitQueue.MAX_QUEUED; number++) {
             request(0, "call " + number, ONE_A_SECOND);
@@ -89,7 +164,7 @@ class PermitQueueTest {
 
         List<PermitQueue.Output> outputs = request(0, "extra", ONE_A_SECOND);
 
-        assertThat(outputs).containsExactly(new PermitQueue.Sleep("extra", PermitQueue.MAX_SLEEP_NANOS));
+        assertThat(outputs).containsExactly(new PermitQueue.Sleep(waiter("extra", 0), PermitQueue.MAX_SLEEP_NANOS));
         assertThat(queue.size()).isEqualTo(PermitQueue.MAX_QUEUED);
     }
 
@@ -107,16 +182,20 @@ class PermitQueueTest {
         queue.pause(0, 3600 * SECOND);
         request(0, "call", ONE_A_SECOND);
 
-        queue.dropObsoleteRates(600 * SECOND);
-        List<Rate> whileWaiting = queue.rates();
+        queue.updateRates(600 * SECOND);
+        List<StoredRate> whileWaiting = queue.rates();
         queue.leave("call");
-        queue.dropObsoleteRates(600 * SECOND);
+        queue.updateRates(600 * SECOND);
 
-        assertThat(whileWaiting).containsExactly(ONE_A_SECOND);
+        assertThat(whileWaiting).extracting(StoredRate::rate).containsExactly(ONE_A_SECOND);
         assertThat(queue.rates()).isEmpty();
     }
 
     private List<PermitQueue.Output> request(long nowNanos, String key, Rate rate) {
-        return queue.request(nowNanos, new Waiter(key, "Order", key, "1", 0), rate, key);
+        return queue.request(nowNanos, waiter(key, 0), rate, key);
+    }
+
+    private static Waiter waiter(String key, long sinceMillis) {
+        return new Waiter(key, "Order", key, "1", sinceMillis);
     }
 }

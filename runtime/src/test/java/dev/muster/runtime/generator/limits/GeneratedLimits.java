@@ -77,8 +77,10 @@ public final class GeneratedLimits implements GeneratedScenario {
         this.failureRate = pick(List.of(0.0, 0.1, 0.4));
     }
 
+    /** The longest period has rests that checkpoints shorten. */
     private RateLimit drawLimit() {
-        return new RateLimit("service", pick(List.of(1, 2, 3, 5, 20)), Duration.ofSeconds(pick(List.of(1, 1, 1, 10))));
+        return new RateLimit(
+                "service", pick(List.of(1, 2, 3, 5, 20)), Duration.ofSeconds(pick(List.of(1, 1, 1, 1, 10, 20))));
     }
 
     @Override

@@ -181,7 +181,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     public <T> void pipeBlocking(
             Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(
-                pipe -> PipeCalls.startBlocking(pipe, work, forwardToPipe(pipe, request, onFailure))));
+                pipe -> PipeCalls.startBlocking(pipe, "", work, forwardToPipe(pipe, request, onFailure))));
     }
 
     @Override

@@ -14,12 +14,16 @@ public final class PipeCalls {
      * Starts a blocking call and passes its value or its failure to {@code onComplete}, once. This is the boundary
      * that contains whatever the user's code in {@code pipeBlocking} and {@code callBlocking} throws.
      *
+     * @param pool see {@link PipeSink#runBlocking}
      * @return an action that interrupts the call; if that prevents the call, {@code onComplete} never runs
      */
     public static <T> Runnable startBlocking(
-            PipeSink pipe, Callable<T> call, BiConsumer<? super @Nullable T, @Nullable Throwable> onComplete) {
+            PipeSink pipe,
+            String pool,
+            Callable<T> call,
+            BiConsumer<? super @Nullable T, @Nullable Throwable> onComplete) {
         try {
-            return pipe.runBlocking(() -> {
+            return pipe.runBlocking(pool, () -> {
                 T value;
                 try {
                     value = call.call();

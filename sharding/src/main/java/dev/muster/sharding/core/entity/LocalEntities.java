@@ -156,8 +156,8 @@ public final class LocalEntities {
         return executor;
     }
 
-    Runnable startBlockingCall(Runnable call) {
-        return blockingCalls.start(call);
+    Runnable startBlockingCall(String pool, Runnable call) {
+        return blockingCalls.start(pool, call);
     }
 
     Cancellable scheduleOnce(Duration delay, Runnable task) {

@@ -40,8 +40,8 @@ record NodePipeSink(
     }
 
     @Override
-    public Runnable runBlocking(Runnable work) {
-        return mailbox.entities().startBlockingCall(() -> {
+    public Runnable runBlocking(String pool, Runnable work) {
+        return mailbox.entities().startBlockingCall(pool, () -> {
             EntityMdc mdc = EntityMdc.enter(mailbox);
             try {
                 runInSpan(work);

@@ -2,17 +2,20 @@ package dev.muster.sharding.foundation.threads;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.Overloaded;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the {@code pipeBlocking} and {@code callBlocking} calls of one entity type, so that calls that hang delay no
- * other type. Each call gets a virtual thread on JDK 21 and later; before that, calls queue for a bounded pool. Thread
+ * other type. Each call gets a virtual thread on JDK 21 and later; before that, calls queue for a bounded pool. The
+ * calls under each rate limit have a pool of their own, because their permits would expire behind other calls. Thread
  * safe.
  */
 public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
@@ -22,8 +25,10 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     private final String typeName;
     private final ThreadFactory threadFactory;
 
-    /** Null with virtual threads. */
-    private final @Nullable ThreadPoolExecutor pool;
+    private final Supplier<ThreadPoolExecutor> poolFactory;
+
+    /** By name. Empty with virtual threads. */
+    private final Map<String, ThreadPoolExecutor> pools = new ConcurrentHashMap<>();
 
     private final Semaphore permits = new Semaphore(MAX_CALLS);
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -32,9 +37,7 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     BlockingCalls(String typeName, int platformThreads, NodeThreads threads) {
         this.typeName = typeName;
         this.threadFactory = threads.isolated("muster-blocking-" + typeName);
-        this.pool = NodeThreads.HAS_VIRTUAL_THREADS
-                ? null
-                : threads.newFixedPool(threadFactory, platformThreads, MAX_CALLS);
+        this.poolFactory = () -> threads.newFixedPool(threadFactory, platformThreads, MAX_CALLS);
     }
 
     /**
@@ -44,15 +47,17 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
      * @throws Overloaded if the type has {@value #MAX_CALLS} calls in progress, or the node has stopped
      */
     @Override
-    public Runnable start(Runnable work) {
+    public Runnable start(String poolName, Runnable work) {
         if (isStopped) {
             throw new Overloaded("The node has stopped, so the blocking call of " + typeName + " was not made");
         }
+        ThreadPoolExecutor pool =
+                NodeThreads.HAS_VIRTUAL_THREADS ? null : pools.computeIfAbsent(poolName, any -> poolFactory.get());
         if (!permits.tryAcquire()) {
             throw new Overloaded(typeName + " has " + MAX_CALLS
                     + " blocking calls in progress on this node, so this one was not made");
         }
-        Call call = new Call(work);
+        Call call = new Call(work, pool);
         calls.add(call);
         try {
             if (pool == null) {
@@ -74,14 +79,15 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     void stop() {
         isStopped = true;
         calls.forEach(Call::abort);
-        if (pool != null) {
-            pool.shutdown();
-        }
+        pools.values().forEach(ThreadPoolExecutor::shutdown);
     }
 
     private final class Call extends FutureTask<@Nullable Void> {
-        Call(Runnable work) {
+        private final @Nullable ThreadPoolExecutor pool;
+
+        Call(Runnable work, @Nullable ThreadPoolExecutor pool) {
             super(work, null);
+            this.pool = pool;
         }
 
         /** A call that ignores its interrupt keeps its permit, because it keeps its thread. */

@@ -11,9 +11,10 @@ public interface EntityExecutor {
         /**
          * Starts a call, and returns an action that interrupts it.
          *
+         * @param pool the name of a separate pool of the type, or an empty string for its common one
          * @throws dev.muster.sharding.Overloaded if the type has too many calls in progress
          */
-        Runnable start(Runnable call);
+        Runnable start(String pool, Runnable call);
     }
 
     /** Returns the executor for entities' mailboxes. */

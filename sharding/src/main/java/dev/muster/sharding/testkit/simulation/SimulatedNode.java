@@ -409,7 +409,7 @@ public final class SimulatedNode
 
     @Override
     public BlockingCallStarter blockingCalls(String typeName) {
-        return this::startBlockingCall;
+        return (pool, call) -> startBlockingCall(call);
     }
 
     private Runnable startBlockingCall(Runnable call) {

@@ -30,10 +30,10 @@ class BlockingCallsTest {
     @Test
     void rejects_a_call_beyond_the_limit() {
         for (int i = 0; i < BlockingCalls.MAX_CALLS; i++) {
-            calls.start(database::block);
+            calls.start("", database::block);
         }
 
-        assertThatThrownBy(() -> calls.start(database::block))
+        assertThatThrownBy(() -> calls.start("", database::block))
                 .isInstanceOf(Overloaded.class)
                 .hasMessageStartingWith("Report has 10000 blocking calls in progress");
     }
@@ -41,9 +41,9 @@ class BlockingCallsTest {
     @Test
     @EnabledForJreRange(max = JRE.JAVA_20)
     void an_aborted_call_leaves_the_queue_without_running() {
-        calls.start(database::block);
-        calls.start(database::block);
-        Runnable abortThird = calls.start(database::block);
+        calls.start("", database::block);
+        calls.start("", database::block);
+        Runnable abortThird = calls.start("", database::block);
         database.awaitArrivals(2);
 
         abortThird.run();
@@ -53,11 +53,22 @@ class BlockingCallsTest {
     }
 
     @Test
+    void a_call_in_another_pool_does_not_queue_behind_busy_threads() {
+        calls.start("", database::block);
+        calls.start("", database::block);
+        CompletableFuture<Boolean> made = new CompletableFuture<>();
+
+        calls.start("provider", () -> made.complete(true));
+
+        assertThat(made).succeedsWithin(Duration.ofMinutes(1));
+    }
+
+    @Test
     void a_call_inherits_no_thread_locals() {
         CompletableFuture<String> seen = new CompletableFuture<>();
         TENANT.set("alice");
         try {
-            calls.start(() -> seen.complete(String.valueOf(TENANT.get())));
+            calls.start("", () -> seen.complete(String.valueOf(TENANT.get())));
         } finally {
             TENANT.remove();
         }
@@ -69,7 +80,7 @@ class BlockingCallsTest {
     void uses_a_virtual_thread_where_the_jdk_has_them() {
         CompletableFuture<String> thread = new CompletableFuture<>();
 
-        calls.start(() -> thread.complete(Thread.currentThread().toString()));
+        calls.start("", () -> thread.complete(Thread.currentThread().toString()));
 
         assertThat(thread)
                 .succeedsWithin(Duration.ofMinutes(1))

@@ -1,0 +1,108 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.Wire;
+import dev.muster.sharding.Workflow;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Covers what a simulation lacks: pools of threads, and nodes that host different types. */
+@Tag("slow")
+@Tag("real-time")
+class RateLimitNodesTest {
+    private static final RateLimit PROVIDER = RateLimit.perSecond("provider", 1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final List<String> calls = new CopyOnWriteArrayList<>();
+    private final CountDownLatch rendering = new CountDownLatch(1);
+
+    @TempDir
+    private Path data;
+
+    record Plan(String order) {}
+
+    @Wire("Payment")
+    final class Payment extends Workflow<Payment, Plan> {
+        Payment() {
+            step("charge", plan -> call(key -> CompletableFuture.completedFuture(calls.add(plan.order()))))
+                    .limit(PROVIDER);
+        }
+    }
+
+    @Wire("Refund")
+    final class Refund extends Workflow<Refund, Plan> {
+        Refund() {
+            step("refund", plan -> call(key -> CompletableFuture.completedFuture(calls.add(plan.order()))))
+                    .limit(PROVIDER);
+        }
+    }
+
+    final class Invoice extends Workflow<Invoice, Plan> {
+        Invoice() {
+            step(
+                            "render",
+                            plan -> callBlocking(key -> {
+                                calls.add("render");
+                                rendering.await();
+                                return "rendered";
+                            }))
+                    .when(plan -> plan.order().equals("large"));
+            step("send", plan -> callBlocking(key -> calls.add("send"))).limit(PROVIDER);
+        }
+    }
+
+    @Test
+    void a_limited_blocking_call_does_not_wait_for_the_threads_of_other_calls() {
+        try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
+                .entity(Invoice.class, Invoice::new)
+                .start()) {
+            node.entity(Invoice.class, "large").tell(Invoice.start(new Plan("large")));
+            await().atMost(TIMEOUT).until(() -> calls.contains("render"));
+
+            node.entity(Invoice.class, "small").tell(Invoice.start(new Plan("small")));
+
+            await().atMost(Duration.ofSeconds(30)).until(() -> calls.contains("send"));
+        } finally {
+            rendering.countDown();
+        }
+    }
+
+    @Test
+    void workflows_are_woken_in_turn_although_the_node_of_the_limit_lacks_one_of_their_types() {
+        try (Node payments = node().entity(Payment.class, Payment::new).start();
+                Node refunds = node().seeds(payments.self().node().address())
+                        .entity(Refund.class, Refund::new)
+                        .start()) {
+            List<String> orders =
+                    IntStream.range(0, 12).mapToObj(Integer::toString).toList();
+
+            for (int index = 0; index < orders.size(); index++) {
+                Plan plan = new Plan(orders.get(index));
+                (index % 2 == 0
+                                ? payments.entity(Payment.class, plan.order()).ask(Payment.start(plan), TIMEOUT)
+                                : refunds.entity(Refund.class, plan.order()).ask(Refund.start(plan), TIMEOUT))
+                        .toCompletableFuture()
+                        .join();
+            }
+
+            await().atMost(TIMEOUT).until(() -> calls.containsAll(orders));
+            assertThat(calls).endsWith("6", "7", "8", "9", "10", "11");
+        }
+    }
+
+    private Node.Builder node() {
+        return Node.named("shop").host("127.0.0.1").port(0).data(data).shards(2);
+    }
+}
