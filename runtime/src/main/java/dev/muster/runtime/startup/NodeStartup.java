@@ -70,6 +70,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -345,7 +346,11 @@ public final class NodeStartup {
         joinCluster(deadline);
         components.api().open();
         components.consumers().activateShares();
-        components.views().start();
+        components
+                .views()
+                .start(
+                        components.membership(),
+                        plan.types().hosted().stream().map(EntityType::name).collect(Collectors.toSet()));
         if (plan.needsJournal()) {
             components.erasures().start();
         }

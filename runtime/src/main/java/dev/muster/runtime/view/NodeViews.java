@@ -2,9 +2,11 @@ package dev.muster.runtime.view;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.muster.membership.Membership;
+import dev.muster.membership.MembershipEvent;
+import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.postgresql.PostgresqlViewStore;
 import dev.muster.persistence.reading.ConsumerLog;
@@ -26,8 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -51,6 +55,10 @@ public final class NodeViews implements AutoCloseable {
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
     private static final Duration TABLE_CHECK_INTERVAL = Duration.ofSeconds(3);
     private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
+
+    /** Pekko's list of members can be behind the event that reports a removal. */
+    private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
+
     private static final String EARLIER_VERSION = "a member runs a version of Muster without views, whose writes"
             + " this store cannot report; the view is built once all members are upgraded";
 
@@ -73,6 +81,7 @@ public final class NodeViews implements AutoCloseable {
     /** When this node first saw each view that is being built in that state. */
     private final Map<String, Long> buildStartNanos = new HashMap<>();
 
+    private @Nullable Subscription removals;
     private volatile boolean isClosed;
 
     private record Discard(CompletableFuture<?> result, boolean isBesideEarlierVersion) {}
@@ -127,7 +136,7 @@ public final class NodeViews implements AutoCloseable {
     }
 
     /** Starts the background work. Call this once, when the node has joined its cluster. */
-    public synchronized void start() {
+    public synchronized void start(Membership membership, Set<String> hostedTypes) {
         if (host == null) {
             return;
         }
@@ -135,7 +144,16 @@ public final class NodeViews implements AutoCloseable {
             assignWorkers();
             checkTables(host);
         }
-        scheduleCleanUp(new ViewJanitor(host.store(), host.changeLog(), owner));
+        ViewHost running = host;
+        ViewJanitor janitor = new ViewJanitor(running.store(), running.changeLog(), owner);
+        Runnable deleteOutdated = () -> cleanUp(() -> janitor.deleteOutdated(this::isDeclared, hostedTypes), () -> {});
+        removals = membership.subscribe(event -> {
+            if (event instanceof MembershipEvent.Removed) {
+                running.schedule(REMOVAL_DELAY, deleteOutdated);
+            }
+        });
+        running.executor().execute(deleteOutdated);
+        scheduleCleanUp(running, janitor);
     }
 
     /**
@@ -195,6 +213,9 @@ public final class NodeViews implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
+        if (removals != null) {
+            removals.close();
+        }
         views.close();
     }
 
@@ -314,23 +335,25 @@ public final class NodeViews implements AutoCloseable {
     }
 
     /** Every node with a store cleans up, because the release that has removed the last view must do so too. */
-    private void scheduleCleanUp(ViewJanitor janitor) {
-        NodeThreads.of(system)
-                .delayed(CLEAN_UP_INTERVAL, system.getDispatcher())
-                .execute(() -> {
-                    if (isClosed) {
-                        return;
+    private void scheduleCleanUp(ViewHost running, ViewJanitor janitor) {
+        running.schedule(
+                CLEAN_UP_INTERVAL,
+                () -> cleanUp(() -> janitor.runRound(this::isDeclared), () -> scheduleCleanUp(running, janitor)));
+    }
+
+    private void cleanUp(Supplier<CompletableFuture<?>> work, Runnable afterward) {
+        if (isClosed) {
+            return;
+        }
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
+                .thenCompose(due -> work.get())
+                .whenComplete((done, failure) -> {
+                    if (failure != null && !isClosed) {
+                        LOG.warn(
+                                "Failed to delete unused rows of views, and will retry: [{}]",
+                                Failures.describe(failure));
                     }
-                    CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
-                            .thenCompose(due -> janitor.runRound(this::isDeclared))
-                            .whenComplete((done, failure) -> {
-                                if (failure != null && !isClosed) {
-                                    LOG.warn(
-                                            "Failed to delete unused rows of views, and will retry: [{}]",
-                                            Failures.describe(failure));
-                                }
-                                scheduleCleanUp(janitor);
-                            });
+                    afterward.run();
                 });
     }
 

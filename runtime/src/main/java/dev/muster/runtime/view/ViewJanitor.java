@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 
 /**
  * Deletes the tables that no member declares, because nothing removes the rows of erased entities from them. A table is
- * deleted in the second round that finds it so, which lets a restart or a quick rollback keep its rows. Rounds must not
- * overlap.
+ * deleted in the second round that finds it so, which lets the nodes that host its entities restart together. Rounds
+ * must not overlap.
  */
 final class ViewJanitor {
     private static final Logger LOG = OneLineLogger.of(ViewJanitor.class);
@@ -36,31 +36,65 @@ final class ViewJanitor {
         return store.listTables().thenCompose(tables -> cleanUp(tables, isDeclared));
     }
 
+    /**
+     * Deletes the undeclared tables of entity types that are being written, without waiting for a round. A rollback
+     * would otherwise present their outdated rows as complete. A table that is still being built can catch up unseen.
+     */
+    CompletableFuture<?> deleteOutdated(Predicate<TableName> isDeclared, Set<String> hostedTypes) {
+        return store.listTables().thenCompose(tables -> {
+            CompletableFuture<?>[] retired = tables.stream()
+                    .filter(table -> isOurs(table) && table.progress().isReady())
+                    .filter(table ->
+                            hostedTypes.contains(nameOf(table).entityType()) && !isDeclared.test(nameOf(table)))
+                    .map(this::retire)
+                    .toArray(CompletableFuture<?>[]::new);
+            return retired.length == 0
+                    ? completedFuture(null)
+                    : CompletableFuture.allOf(retired).thenCompose(all -> purge());
+        });
+    }
+
     private CompletableFuture<?> cleanUp(List<Table> tables, Predicate<TableName> isDeclared) {
         Set<Long> undeclared = new HashSet<>();
         Set<String> followedTypes = new HashSet<>();
         CompletableFuture<?> work = completedFuture(true);
         for (Table table : tables) {
-            if (!table.name().startsWith(owner + " ")) {
+            if (!isOurs(table)) {
                 continue;
             }
-            TableName name = TableName.parse(table.name());
+            TableName name = nameOf(table);
             if (!isDeclared.test(name)) {
                 undeclared.add(table.id());
                 if (undeclaredTables.contains(table.id())) {
-                    LOG.info("Deleting the rows of a definition of the view [{}] that no member has", name.view());
-                    work = work.thenCompose(earlier -> store.retire(table.id()));
+                    work = work.thenCompose(earlier -> retire(table));
                     continue;
                 }
             }
             followedTypes.add(name.entityType());
         }
         undeclaredTables = undeclared;
+        return work.thenCompose(retired -> changeLog.prune(followedTypes)).thenCompose(pruned -> purge());
+    }
+
+    private boolean isOurs(Table table) {
+        return table.name().startsWith(owner + " ");
+    }
+
+    private static TableName nameOf(Table table) {
+        return TableName.parse(table.name());
+    }
+
+    private CompletableFuture<?> retire(Table table) {
+        LOG.info(
+                "Deleting the rows of a definition of the view [{}] that no member has",
+                nameOf(table).view());
+        return store.retire(table.id());
+    }
+
+    private CompletableFuture<Void> purge() {
         CompletableFuture<Void> purged = new CompletableFuture<>();
-        return work.thenCompose(retired -> changeLog.prune(followedTypes)).thenCompose(pruned -> {
-            purgeAll(purged);
-            return purged;
-        });
+        purgeAll(purged);
+        return purged;
     }
 
     /** Chaining the steps with {@code thenCompose} would keep all of their futures in memory. */

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -63,12 +62,10 @@ abstract class NodeViewsContract {
         }
     }
 
-    /** Cannot be created for the text "unreadable" while {@link #IS_BROKEN} is set. */
+    /** A view cannot decode the text "unreadable". */
     record Text(String value) {
-        static final AtomicBoolean IS_BROKEN = new AtomicBoolean();
-
         Text {
-            if (IS_BROKEN.get() && value.equals("unreadable")) {
+            if (value.equals("unreadable") && Thread.currentThread().getName().contains("muster-view-")) {
                 throw new IllegalArgumentException(value);
             }
         }
@@ -196,40 +193,75 @@ abstract class NodeViewsContract {
         }
     }
 
-    /** A change log may report only the last of the changes that happen while no worker runs. */
+    /** A change log may report only the last of two changes that follow each other closely. */
     @Test
     @Tag("slow")
     void an_erased_row_goes_even_if_the_next_state_of_its_id_cannot_be_read() {
-        List<View<Text>> views = List.of(
-                View.ofState("notes", Note.class, Text.class, (id, text) -> Optional.of(text)),
-                View.ofEvents("diaries", Diary.class, Text.class, (id, text) -> Optional.of(text)));
-        Supplier<Node.Builder> withoutViews =
-                () -> builder().entity(Note.class, Note::new).entity(Diary.class, Diary::new);
-        try (Node node =
-                withoutViews.get().view(views.get(0)).view(views.get(1)).start()) {
-            node.entity(Note.class, "a").await(new Note.Write("secret"));
-            node.entity(Diary.class, "a").await(new Diary.Write("secret"));
-            views.forEach(view -> await().atMost(PATIENCE)
+        View<Text> notes = View.ofState("notes", Note.class, Text.class, (id, text) -> Optional.of(text));
+        View<Text> diaries = View.ofEvents("diaries", Diary.class, Text.class, (id, text) -> Optional.of(text));
+        List<String> ids = IntStream.range(0, 20).mapToObj(Integer::toString).toList();
+        try (Node node = builder()
+                .entity(Note.class, Note::new)
+                .entity(Diary.class, Diary::new)
+                .view(notes)
+                .view(diaries)
+                .start()) {
+            for (String id : ids) {
+                node.entity(Note.class, id).await(new Note.Write("secret"));
+                node.entity(Diary.class, id).await(new Diary.Write("secret"));
+            }
+            await().atMost(PATIENCE)
                     .ignoreExceptions()
-                    .until(() -> get(node.view(view).count()) == 1));
-        }
-        try (Node node = withoutViews.get().start()) {
-            node.entity(Note.class, "a").await(new Note.Erase());
-            node.entity(Note.class, "a").await(new Note.Write("unreadable"));
-            node.entity(Diary.class, "a").await(new Diary.Erase());
-            node.entity(Diary.class, "a").await(new Diary.Write("unreadable"));
-        }
+                    .until(() -> get(node.view(notes).count())
+                                    + get(node.view(diaries).count())
+                            == 40);
 
-        Text.IS_BROKEN.set(true);
-        try (Node node =
-                withoutViews.get().view(views.get(0)).view(views.get(1)).start()) {
-            views.forEach(view -> await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
-                ViewPage<Text> page = get(node.view(view).page(5));
-                assertThat(page.failedEntities()).isEqualTo(1);
-                assertThat(page.rows()).isEmpty();
-            }));
-        } finally {
-            Text.IS_BROKEN.set(false);
+            for (String id : ids) {
+                node.entity(Note.class, id).tell(new Note.Erase());
+                node.entity(Note.class, id).tell(new Note.Write("unreadable"));
+                node.entity(Diary.class, id).tell(new Diary.Erase());
+                node.entity(Diary.class, id).tell(new Diary.Write("unreadable"));
+            }
+
+            List.of(notes, diaries)
+                    .forEach(view -> await().atMost(PATIENCE).untilAsserted(() -> {
+                        ViewPage<Text> page = get(node.view(view).page(5));
+                        assertThat(page.failedEntities()).isEqualTo(20);
+                        assertThat(page.rows()).isEmpty();
+                    }));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_rollback_does_not_serve_the_rows_that_its_release_left_behind() {
+        try (Node node = builder().view(Lot.OPEN).start()) {
+            node.entity(Lot.class, "erased").await(new Lot.Offer("ann", 1));
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(Lot.OPEN).count()) == 1);
+        }
+        View<Lot.State> next = Lot.OPEN.version(2);
+        try (Node node = builder().view(next).start()) {
+            node.entity(Lot.class, "erased").await(new Lot.Erase());
+            node.entity(Lot.class, "new").await(new Lot.Offer("bob", 1));
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(next).page(5)).ids().equals(List.of("new")));
+        }
+        Semaphore gate = new Semaphore(0);
+        View<Lot.State> held = View.ofEvents("open-lots", Lot.class, Lot.State.class, (id, lot) -> {
+                    gate.acquireUninterruptibly();
+                    return Optional.of(lot);
+                })
+                .index(Lot.State::seller, Lot.State::price);
+
+        try (Node node = builder().view(held).start()) {
+            await().atMost(PATIENCE).until(gate::hasQueuedThreads);
+            assertThat(get(node.view(held).status()).isReady()).isFalse();
+            gate.release(1000);
+            await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
+            assertThat(get(node.view(held).page(5)).ids()).containsExactly("new");
         }
     }
 
