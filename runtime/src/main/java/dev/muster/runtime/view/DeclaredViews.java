@@ -13,8 +13,8 @@ import java.util.function.Function;
 
 /** The views that one node declares, and the workers of those that are assigned to it. Thread safe. */
 final class DeclaredViews {
-    /** The heap for the states that all views keep between loads. */
-    private static final long MAX_CACHED_BYTES = 32 << 20;
+    /** The heap for the states that all views keep between loads, and again for those being loaded. */
+    private static final long STATE_BYTES = 32 << 20;
 
     private final Map<String, LocalView<?>> byName = new LinkedHashMap<>();
     private final Map<String, ViewWorker> workers = new LinkedHashMap<>();
@@ -23,7 +23,7 @@ final class DeclaredViews {
     DeclaredViews(Map<ViewDefinition<?>, TableName> tables, Function<TableName, ViewHost> hosts) {
         tables.forEach((definition, table) -> byName.put(
                 definition.name(),
-                new LocalView<>(definition, table, hosts.apply(table), MAX_CACHED_BYTES / tables.size())));
+                new LocalView<>(definition, table, hosts.apply(table), STATE_BYTES / tables.size())));
     }
 
     List<LocalView<?>> all() {

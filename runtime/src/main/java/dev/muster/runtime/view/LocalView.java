@@ -46,12 +46,12 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
-    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, long maxCachedBytes) {
+    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, long heapShare) {
         this.definition = definition;
         this.tableName = tableName;
         this.host = host;
         this.states = host.statesOf(tableName);
-        this.loader = new RowLoader<>(definition, host, states, maxCachedBytes);
+        this.loader = new RowLoader<>(definition, host, states, heapShare);
         this.monitor = new TableMonitor(host, tableName);
         this.watches = new PageWatches<>(this);
     }
@@ -150,12 +150,17 @@ final class LocalView<R> {
             return completedFuture(true);
         }
         List<Row> rows = new ArrayList<>();
+        long deadlineNanos = host.platform().nanoTime() + MAX_WAIT_FOR_INCLUDED.toNanos();
         CompletableFuture<Void> loads = completedFuture(null);
         for (String id : entityIds) {
             loads = loads.thenCompose(earlier -> host.platform()
-                    .orTimeout(loader.load(id, false), MAX_WAIT_FOR_INCLUDED)
+                    .orTimeout(
+                            loader.load(id, false),
+                            Duration.ofNanos(
+                                    Math.max(1, deadlineNanos - host.platform().nanoTime())))
                     .exceptionally(timeout -> Loaded.unread(
-                            "Timed out after " + MAX_WAIT_FOR_INCLUDED.toSeconds() + " s computing the row", null))
+                            "Timed out after " + MAX_WAIT_FOR_INCLUDED.toSeconds() + " s computing the included rows",
+                            null))
                     .thenAccept(loaded -> requireRow(id, loaded).ifPresent(rows::add)));
         }
         return loads.thenCompose(loaded -> rows.isEmpty()
@@ -169,7 +174,7 @@ final class LocalView<R> {
             return Optional.ofNullable(loaded.row());
         }
         String reason = "it has no current row for " + tableName.entityType() + " [" + id + "]. " + failure.reason();
-        throw loaded.isUnread()
+        throw loaded.isUnread() && !(failure.cause() instanceof CommittedStates.UnusableStateException)
                 ? unavailable(reason, null)
                 : EntityException.of(
                         FailureReason.ENTITY_FAILED,

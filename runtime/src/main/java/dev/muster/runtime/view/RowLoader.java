@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class RowLoader<R> {
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
+    private static final int MIN_RUNNING_LOADS = 4;
+    private static final int MAX_RUNNING_LOADS = 256;
     private static final int ENTRY_OVERHEAD_BYTES = 2 << 10;
     private static final int HEAP_BYTES_PER_ENCODED_BYTE = 8;
 
@@ -34,7 +36,9 @@ final class RowLoader<R> {
     private final ViewHost host;
     private final CommittedStates states;
     private final Executor threads;
-    private final long maxCachedBytes;
+
+    /** The bytes for the kept states, and as many again for those that are being loaded. */
+    private final long heapShare;
 
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
     private final Map<String, Cached> replays = new LinkedHashMap<>();
@@ -44,6 +48,9 @@ final class RowLoader<R> {
 
     private final Map<String, Integer> abandonedCalls = new HashMap<>();
     private long cachedBytes;
+
+    /** The largest recent state, which fades with each read; 0 before the first. */
+    private long recentStateBytes;
 
     /**
      * The result of a load.
@@ -70,9 +77,9 @@ final class RowLoader<R> {
         boolean isRetry = true;
     }
 
-    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states, long maxCachedBytes) {
+    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states, long heapShare) {
         this.view = view;
-        this.maxCachedBytes = maxCachedBytes;
+        this.heapShare = heapShare;
         this.host = host;
         this.states = states;
         this.threads = host.loadThreads(view.name());
@@ -131,6 +138,16 @@ final class RowLoader<R> {
         return host.platform().orTimeout(call.result, TIME_LIMIT).exceptionally(timeout -> call.abandon());
     }
 
+    /** Returns how many loads should run at a time, judging by the size of the recent states. */
+    synchronized int maxRunningLoads() {
+        long fitting = recentStateBytes == 0 ? 0 : heapShare / recentStateBytes;
+        return (int) Math.max(MIN_RUNNING_LOADS, Math.min(MAX_RUNNING_LOADS, fitting));
+    }
+
+    private synchronized void onStateRead(long heapBytes) {
+        recentStateBytes = Math.max(Math.min(heapBytes, heapShare), recentStateBytes - recentStateBytes / 8);
+    }
+
     /** Drops what is kept about an entity, because it has been erased. */
     void forget(String entityId) {
         Replay unused = takeReplay(entityId);
@@ -145,6 +162,8 @@ final class RowLoader<R> {
             return call.unread("Failed to read the state: " + Failures.describe(thrown), thrown);
         }
         call.onReplaced(committed.version());
+        long heapBytes = ENTRY_OVERHEAD_BYTES + (long) HEAP_BYTES_PER_ENCODED_BYTE * committed.encodedBytes();
+        onStateRead(heapBytes);
         Object state = committed.state();
         Row absence = RowCodec.encodeAbsence(entityId, committed.version());
         if (state == null) {
@@ -156,8 +175,7 @@ final class RowLoader<R> {
                     .orElse(absence);
             Replay replay = committed.replay();
             if (replay != null) {
-                long stateBytes = (long) HEAP_BYTES_PER_ENCODED_BYTE * states.encodedSizeOf(state);
-                keepReplay(entityId, new Cached(replay, ENTRY_OVERHEAD_BYTES + stateBytes));
+                keepReplay(entityId, new Cached(replay, heapBytes));
             }
             return new Loaded(row, null, committed.isPatched(), false);
         } catch (Throwable thrown) {
@@ -180,12 +198,12 @@ final class RowLoader<R> {
 
     private synchronized void keepReplay(String entityId, Cached cached) {
         forget(entityId);
-        if (cached.bytes() > maxCachedBytes / 2) {
+        if (cached.bytes() > heapShare / 2) {
             return;
         }
         replays.put(entityId, cached);
         cachedBytes += cached.bytes();
-        for (Iterator<Cached> oldest = replays.values().iterator(); cachedBytes > maxCachedBytes; oldest.remove()) {
+        for (Iterator<Cached> oldest = replays.values().iterator(); cachedBytes > heapShare; oldest.remove()) {
             cachedBytes -= oldest.next().bytes();
         }
     }

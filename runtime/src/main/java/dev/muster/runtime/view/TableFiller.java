@@ -49,7 +49,6 @@ final class TableFiller {
     private static final int MAX_RECENT_LOADS = 32;
 
     private static final Duration SLOW_LOAD = Duration.ofMillis(100);
-    private static final int MAX_RUNNING_LOADS = 256;
     private static final int MAX_WAITING_LOADS = 2000;
     private static final int MAX_UNWRITTEN_ROWS = 1000;
     private static final int IDS_PER_PAGE = 200;
@@ -258,7 +257,8 @@ final class TableFiller {
 
     private void startLoads() {
         long nowNanos = host.platform().nanoTime();
-        for (Load load : queue.start(nowNanos, nowNanos - SLOW_LOAD.toNanos(), MAX_RECENT_LOADS, MAX_RUNNING_LOADS)) {
+        for (Load load :
+                queue.start(nowNanos, nowNanos - SLOW_LOAD.toNanos(), MAX_RECENT_LOADS, loader.maxRunningLoads())) {
             run(() -> loader.load(load.entityId, load.isRetry), result -> onLoaded(load, result));
         }
         if (queue.waitingCount() > 0 && !isSlowLoadCheckScheduled) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
@@ -9,6 +10,7 @@ import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
@@ -229,6 +231,10 @@ abstract class NodeViewsContract {
                         assertThat(page.failedEntities()).isEqualTo(20);
                         assertThat(page.rows()).isEmpty();
                     }));
+            List.of(notes, diaries)
+                    .forEach(view -> assertThatThrownBy(
+                                    () -> get(node.view(view).including("0").page(5)))
+                            .hasCauseInstanceOf(EntityFailed.class));
         }
     }
 

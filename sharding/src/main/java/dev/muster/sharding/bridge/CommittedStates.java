@@ -51,18 +51,29 @@ public final class CommittedStates {
      *
      * @param version rises with every write, also across erasures; 0 if the entity has never stored anything
      * @param state null if there is none, and a {@link StartedWorkflow} for a workflow
+     * @param encodedBytes the size of the state's encoding; {@code Integer.MAX_VALUE} if it cannot be encoded
      * @param isPatched whether it can change through patches, which the store does not report
      * @param replay lets the next read continue from here; null for a durable state
      */
     public record Committed(
             long version,
             @Nullable Object state,
+            int encodedBytes,
             boolean isPatched,
             @Nullable Replay replay) {}
 
     /** An event-sourced entity's state in the making. One thread at a time may use it. */
     public static final class Replay {
         private @Nullable StateRebuilder rebuilder;
+    }
+
+    /** The store has answered, but this release cannot make a state of its data. */
+    public static final class UnusableStateException extends IllegalStateException {
+        private static final long serialVersionUID = 1;
+
+        UnusableStateException(String message, @Nullable Throwable cause) {
+            super(message, cause);
+        }
     }
 
     public CommittedStates(EntityTypeContext typeContext) {
@@ -103,7 +114,7 @@ public final class CommittedStates {
      * @param earlier the replay of an earlier read of this entity, which is used up; or null
      * @param onReplaced receives versions whose predecessors have been overwritten or erased, before the application's
      *     code gets the data that shows this, so the caller learns of them even if that code fails or blocks
-     * @throws IllegalStateException if the stored data is incomplete or cannot be applied
+     * @throws UnusableStateException if the stored data is incomplete or cannot be applied
      */
     public Committed read(String entityId, Source source, @Nullable Replay earlier, LongConsumer onReplaced) {
         return isEventSourced()
@@ -115,10 +126,11 @@ public final class CommittedStates {
                 : readDurable(entityId, source, onReplaced);
     }
 
-    /** Returns the size of a state's encoding, or {@code Integer.MAX_VALUE} if it has none. Runs its accessors. */
-    public int encodedSizeOf(Object state) {
+    private int encodedSizeOf(@Nullable Object state) {
         try {
-            return protocol.encodeStateForDisplay(state).cbor().size();
+            return state == null
+                    ? 0
+                    : protocol.encodeStateForDisplay(state).cbor().size();
         } catch (RuntimeException unserializable) {
             return Integer.MAX_VALUE;
         }
@@ -143,9 +155,10 @@ public final class CommittedStates {
         }
         StateRebuilder.Result result = rebuilder.result();
         if (result.fault() != null) {
-            throw new IllegalStateException(result.fault());
+            throw new UnusableStateException(result.fault(), null);
         }
-        return new Committed(result.sequenceNr(), rebuilder.hasEvents(events) ? result.state() : null, false, replay);
+        Object state = rebuilder.hasEvents(events) ? result.state() : null;
+        return new Committed(result.sequenceNr(), state, encodedSizeOf(state), false, replay);
     }
 
     private static Optional<SelectedSnapshot> readSnapshot(Source source, String snapshotId, LongConsumer onNumber) {
@@ -160,15 +173,26 @@ public final class CommittedStates {
         long version = versionOf(read.revision) + Math.min(read.patchCount, (1 << PATCH_BITS) - 1);
         onReplaced.accept(version);
         if (stored == null) {
-            return new Committed(version, null, false, null);
+            return new Committed(version, null, 0, false, null);
         }
         if (!(stored instanceof StoredState record)) {
-            throw new IllegalStateException("expected an entity's state in the store, but found a "
-                    + stored.getClass().getName());
+            throw new UnusableStateException(
+                    "expected an entity's state in the store, but found a "
+                            + stored.getClass().getName(),
+                    null);
         }
-        Object state = protocol.decodeState(record.state());
+        Object state;
+        try {
+            state = protocol.decodeState(record.state());
+        } catch (RuntimeException undecodable) {
+            throw new UnusableStateException(String.valueOf(undecodable.getMessage()), undecodable);
+        }
         return new Committed(
-                version, state instanceof WorkflowState<?> workflow ? describe(workflow) : state, read.isPatched, null);
+                version,
+                state instanceof WorkflowState<?> workflow ? describe(workflow) : state,
+                record.state().cbor().size(),
+                read.isPatched,
+                null);
     }
 
     private @Nullable StartedWorkflow describe(WorkflowState<?> workflow) {
