@@ -7,7 +7,7 @@ import org.slf4j.MarkerFactory;
 /** Lets a test kit discard what Muster logs on the kit's own thread, whatever the logging backend. */
 public final class MutedThreads {
     /** Marks a warning that is logged only once in a JVM, and that muting would therefore hide for good. */
-    public static final Marker NEVER_MUTED = MarkerFactory.getDetachedMarker("MUSTER_ONCE");
+    public static final Marker NEVER_MUTED = MarkerFactory.getDetachedMarker("muster-never-muted");
 
     private static final ThreadLocal<Boolean> IS_MUTED = ThreadLocal.withInitial(() -> false);
 
