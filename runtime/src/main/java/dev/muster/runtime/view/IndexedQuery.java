@@ -104,7 +104,7 @@ record IndexedQuery<R>(
     }
 
     private QueryPlan plan() {
-        return QueryPlanner.plan(view.definition(), filters, sortFields, isDescending);
+        return QueryPlanner.plan(view.definition(), filters, sortFields, isDescending, token);
     }
 
     private RowField<R> resolve(View.Field<R, ?> field) {

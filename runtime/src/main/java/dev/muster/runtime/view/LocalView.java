@@ -158,9 +158,10 @@ final class LocalView<R> {
                             loader.load(id, false),
                             Duration.ofNanos(
                                     Math.max(1, deadlineNanos - host.platform().nanoTime())))
-                    .exceptionally(timeout -> Loaded.unread(
+                    .exceptionally(timeout -> Loaded.unread(new RowLoader.Failure(
                             "Timed out after " + MAX_WAIT_FOR_INCLUDED.toSeconds() + " s computing the included rows",
-                            null))
+                            null,
+                            true)))
                     .thenAccept(loaded -> requireRow(id, loaded).ifPresent(rows::add)));
         }
         return loads.thenCompose(loaded -> rows.isEmpty()
@@ -174,7 +175,7 @@ final class LocalView<R> {
             return Optional.ofNullable(loaded.row());
         }
         String reason = "it has no current row for " + tableName.entityType() + " [" + id + "]. " + failure.reason();
-        throw loaded.isUnread() && !(failure.cause() instanceof CommittedStates.UnusableStateException)
+        throw failure.isTemporary()
                 ? unavailable(reason, null)
                 : EntityException.of(
                         FailureReason.ENTITY_FAILED,

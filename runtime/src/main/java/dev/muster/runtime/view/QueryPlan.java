@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 
@@ -27,7 +28,7 @@ record QueryPlan(String view, int index, String indexFields, List<Range> ranges,
     List<Range> rangesAfter(String token) {
         List<Range> remaining = ranges;
         if (!token.isEmpty()) {
-            byte[] position = parseToken(token);
+            byte[] position = positionOf(token).orElseThrow(this::refuseToken);
             remaining = ranges.stream().map(range -> cutAt(range, position)).toList();
         }
         remaining = remaining.stream()
@@ -55,7 +56,11 @@ record QueryPlan(String view, int index, String indexFields, List<Range> ranges,
         return Base64.getUrlEncoder().withoutPadding().encodeToString(token);
     }
 
-    private byte[] parseToken(String token) {
+    boolean accepts(String token) {
+        return positionOf(token).isPresent();
+    }
+
+    private Optional<byte[]> positionOf(String token) {
         byte[] bytes;
         try {
             bytes = token.length() > MAX_TOKEN_LENGTH
@@ -67,10 +72,14 @@ record QueryPlan(String view, int index, String indexFields, List<Range> ranges,
         if (bytes.length > Integer.BYTES) {
             byte[] position = Arrays.copyOfRange(bytes, Integer.BYTES, bytes.length);
             if (tokenAt(position).equals(token)) {
-                return position;
+                return Optional.of(position);
             }
         }
-        throw new InvalidPageToken(
+        return Optional.empty();
+    }
+
+    private InvalidPageToken refuseToken() {
+        return new InvalidPageToken(
                 "the page token is not valid for this query of the view [" + view
                         + "]; pass the unchanged token of an earlier page with the same conditions and order, or start without one");
     }

@@ -41,19 +41,36 @@ final class QueryPlanner {
      * Plans a query.
      *
      * @param filters by the name of the field, in the order of the conditions
+     * @param token selects the index that it was made for, which an earlier release may have preferred; or empty
      * @throws IllegalArgumentException if no index serves it
      */
     static QueryPlan plan(
-            ViewDefinition<?> view, Map<String, FieldFilter> filters, List<String> sortFields, boolean isDescending) {
+            ViewDefinition<?> view,
+            Map<String, FieldFilter> filters,
+            List<String> sortFields,
+            boolean isDescending,
+            String token) {
         QueryPlanner planner = new QueryPlanner(view, filters, sortFields);
         planner.placeRangeField();
-        int index = planner.chooseIndex();
-        List<? extends RowField<?>> fields = planner.fieldsOf(index);
+        List<Integer> indexes = planner.findIndexes();
+        QueryPlan preferred = planner.planFor(indexes.get(0), isDescending);
+        return token.isEmpty() || preferred.accepts(token)
+                ? preferred
+                : indexes.stream()
+                        .skip(1)
+                        .map(index -> planner.planFor(index, isDescending))
+                        .filter(plan -> plan.accepts(token))
+                        .findFirst()
+                        .orElse(preferred);
+    }
+
+    private QueryPlan planFor(int index, boolean isDescending) {
+        List<? extends RowField<?>> fields = fieldsOf(index);
         return new QueryPlan(
                 view.name(),
                 index,
                 fields.stream().map(RowField::describe).collect(Collectors.joining(",")),
-                planner.rangesOf(fields),
+                rangesOf(fields),
                 isDescending);
     }
 
@@ -85,13 +102,17 @@ final class QueryPlanner {
         }
     }
 
-    /** Returns the shortest index that fits, whose remaining fields have the least influence on the order. */
-    private int chooseIndex() {
-        return IntStream.rangeClosed(0, view.indexes().size())
+    /** Returns the indexes that fit. The shortest, whose remaining fields influence the order least, comes first. */
+    private List<Integer> findIndexes() {
+        List<Integer> indexes = IntStream.rangeClosed(0, view.indexes().size())
                 .filter(this::fits)
                 .boxed()
-                .min(Comparator.comparingInt(index -> fieldsOf(index).size()))
-                .orElseThrow(this::refuseWithoutIndex);
+                .sorted(Comparator.comparingInt(index -> fieldsOf(index).size()))
+                .toList();
+        if (indexes.isEmpty()) {
+            throw refuseWithoutIndex();
+        }
+        return indexes;
     }
 
     private List<? extends RowField<?>> fieldsOf(int index) {

@@ -58,15 +58,16 @@ final class RowLoader<R> {
      * @param row null if there is nothing to write, such as for an entity that has never stored anything
      * @param failure null if the row is correct
      * @param isPatched see {@link Committed#isPatched}
-     * @param isUnread whether the state could not be read or the load has timed out, which is often temporary
+     * @param isUnread whether the state could not be read or the load has timed out
      */
     record Loaded(@Nullable Row row, @Nullable Failure failure, boolean isPatched, boolean isUnread) {
-        static Loaded unread(String reason, @Nullable Throwable cause) {
-            return new Loaded(null, new Failure(reason, cause), false, true);
+        static Loaded unread(Failure failure) {
+            return new Loaded(null, failure, false, true);
         }
     }
 
-    record Failure(String reason, @Nullable Throwable cause) {}
+    /** A temporary failure is one of the store or the node, and not of the entity. */
+    record Failure(String reason, @Nullable Throwable cause, boolean isTemporary) {}
 
     private record Cached(Replay replay, long bytes) {}
 
@@ -126,14 +127,14 @@ final class RowLoader<R> {
     private CompletableFuture<Loaded> run(String entityId, boolean isRetry) {
         if (countAbandoned(entityId, 0) >= (isRetry ? 1 : MAX_ABANDONED_PER_ENTITY)) {
             return CompletableFuture.completedFuture(
-                    Loaded.unread("An earlier attempt to compute the row is still blocked", null));
+                    Loaded.unread(new Failure("An earlier attempt to compute the row is still blocked", null, false)));
         }
         Call call = new Call(entityId);
         try {
             threads.execute(call);
         } catch (RejectedExecutionException exhausted) {
             return CompletableFuture.completedFuture(
-                    Loaded.unread("All threads of the view are busy or blocked", exhausted));
+                    Loaded.unread(new Failure("All threads of the view are busy or blocked", exhausted, true)));
         }
         return host.platform().orTimeout(call.result, TIME_LIMIT).exceptionally(timeout -> call.abandon());
     }
@@ -157,9 +158,12 @@ final class RowLoader<R> {
         String entityId = call.entityId;
         Committed committed;
         try {
-            committed = states.read(entityId, host.source(), takeReplay(entityId), call::onReplaced);
+            committed = states.read(entityId, new MarkingSource(host.source()), takeReplay(entityId), call::onReplaced);
+        } catch (MarkingSource.StoreFailedException failed) {
+            return call.unread(
+                    new Failure("Failed to read the store: " + failed.getMessage(), failed.getCause(), true));
         } catch (Throwable thrown) { // Constructors, upcasts and apply are user code.
-            return call.unread("Failed to read the state: " + Failures.describe(thrown), thrown);
+            return call.unread(new Failure("Failed to read the state: " + Failures.describe(thrown), thrown, false));
         }
         call.onReplaced(committed.version());
         long heapBytes = ENTRY_OVERHEAD_BYTES + (long) HEAP_BYTES_PER_ENCODED_BYTE * committed.encodedBytes();
@@ -181,7 +185,7 @@ final class RowLoader<R> {
         } catch (Throwable thrown) {
             return new Loaded(
                     absence,
-                    new Failure("Failed to compute the row: " + Failures.describe(thrown), thrown),
+                    new Failure("Failed to compute the row: " + Failures.describe(thrown), thrown, false),
                     committed.isPatched(),
                     false);
         }
@@ -254,10 +258,10 @@ final class RowLoader<R> {
             firstCurrentVersion = Math.max(firstCurrentVersion, version);
         }
 
-        synchronized Loaded unread(String reason, @Nullable Throwable cause) {
+        synchronized Loaded unread(Failure failure) {
             long outdated = firstCurrentVersion - 1;
             Row absence = outdated > 0 ? RowCodec.encodeAbsence(entityId, outdated) : null;
-            return new Loaded(absence, new Failure(reason, cause), false, true);
+            return new Loaded(absence, failure, false, true);
         }
 
         synchronized Loaded abandon() {
@@ -269,9 +273,10 @@ final class RowLoader<R> {
                 location.setStackTrace(thread.getStackTrace());
                 thread.interrupt();
             }
-            return unread(
+            return unread(new Failure(
                     "Timed out after " + TIME_LIMIT.toSeconds() + " s; the view's function or apply may be blocked",
-                    location);
+                    location,
+                    thread == null));
         }
     }
 }

@@ -55,9 +55,6 @@ final class TableFiller {
     private static final int MAX_POLLED_ENTITIES = 200;
     private static final Backoff RETRY_BACKOFF = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
-    /** A build waits for this many retries of states that could not be read, because the store may have had a blip. */
-    private static final int RETRIES_BEFORE_READY = 5;
-
     /** A new offset without any rows is stored only this often. */
     private static final long IDLE_COMMIT_NANOS = Duration.ofSeconds(30).toNanos();
 
@@ -90,7 +87,10 @@ final class TableFiller {
     private long handledPasses;
     private byte[] lastRetriedId = new byte[0];
     private int retryCount;
-    private boolean hasUnreadStates;
+
+    /** Whether the store has failed since the pass began, which keeps a build from ending. */
+    private boolean hasStoreFailed;
+
     private boolean isReadingFeed;
     private boolean isReadingPage;
     private boolean isCommitting;
@@ -234,7 +234,7 @@ final class TableFiller {
 
     private void onPassCommitted() {
         pass = Pass.NONE;
-        boolean mayImprove = table.problemCount() > 0 && hasUnreadStates && retryCount < RETRIES_BEFORE_READY;
+        boolean mayImprove = table.problemCount() > 0 && hasStoreFailed;
         if (!queued.isReady() && !mayImprove) {
             enqueue(List.of(), false, queued.asReady(), Long.MAX_VALUE);
         }
@@ -251,7 +251,7 @@ final class TableFiller {
         pass = Pass.SCHEDULED;
         after(RETRY_BACKOFF.delay(++retryCount), () -> {
             pass = Pass.RETRYING;
-            hasUnreadStates = false;
+            hasStoreFailed = false;
         });
     }
 
@@ -276,7 +276,7 @@ final class TableFiller {
             addRow(id, row);
         }
         if (failure != null) {
-            hasUnreadStates |= result.isUnread();
+            hasStoreFailed |= failure.isTemporary();
             counters.onFailure(host.platform().nanoTime(), () -> logFailure(id, failure));
         }
         Optional<String> reason = Optional.ofNullable(failure).map(RowLoader.Failure::reason);

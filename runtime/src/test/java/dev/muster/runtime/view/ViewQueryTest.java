@@ -189,7 +189,7 @@ class ViewQueryTest {
         put("2", item("a"));
         app.settle();
         String token = app.await(all.ascending(Item::owner).page(1)).next().orElseThrow();
-        View<Item> changed = ITEMS.index(Item::size).version(2);
+        View<Item> changed = ITEMS.index(Item::size).index(Item::owner).version(2);
 
         app.switchTo(application().view(changed));
 

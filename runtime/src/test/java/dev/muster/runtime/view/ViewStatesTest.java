@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.View;
+import dev.muster.runtime.ViewPage;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
@@ -67,6 +68,9 @@ class ViewStatesTest {
 
         @Override
         protected Net apply(Net state, SoldWithTip sold) {
+            if (sold.price() < 0) {
+                throw new IllegalArgumentException("a negative price");
+            }
             return new Net(state.price() + sold.price() + sold.tip());
         }
     }
@@ -145,6 +149,21 @@ class ViewStatesTest {
             int forOldest = paint(app, "canvas-0", applied);
 
             assertThat(forOldest).as("the first event is replayed again").isEqualTo(forRecent + 1);
+        }
+    }
+
+    @Test
+    void a_build_ends_despite_a_state_that_cannot_be_replayed() {
+        View<Net> tips = View.ofEvents("tills", TipTill.class, Net.class, (id, net) -> Optional.of(net));
+        try (ApplicationKit app = ApplicationKit.of(Node.named("shop").entity(NetTill.class, NetTill::new), 1)) {
+            app.entity(NetTill.class, "a").await(new NetTill.Sell(100));
+            app.entity(NetTill.class, "negative").await(new NetTill.Sell(-1));
+
+            app.switchTo(Node.named("shop").entity(TipTill.class, TipTill::new).view(tips));
+
+            ViewPage<Net> page = app.await(app.view(tips).page(5));
+            assertThat(page.ids()).containsExactly("a");
+            assertThat(page.failedEntities()).isEqualTo(1);
         }
     }
 

@@ -67,15 +67,6 @@ public final class CommittedStates {
         private @Nullable StateRebuilder rebuilder;
     }
 
-    /** The store has answered, but this release cannot make a state of its data. */
-    public static final class UnusableStateException extends IllegalStateException {
-        private static final long serialVersionUID = 1;
-
-        UnusableStateException(String message, @Nullable Throwable cause) {
-            super(message, cause);
-        }
-    }
-
     public CommittedStates(EntityTypeContext typeContext) {
         this.typeContext = typeContext;
         this.protocol = typeContext.protocol();
@@ -114,7 +105,7 @@ public final class CommittedStates {
      * @param earlier the replay of an earlier read of this entity, which is used up; or null
      * @param onReplaced receives versions whose predecessors have been overwritten or erased, before the application's
      *     code gets the data that shows this, so the caller learns of them even if that code fails or blocks
-     * @throws UnusableStateException if the stored data is incomplete or cannot be applied
+     * @throws IllegalStateException if the stored data is incomplete or cannot be applied
      */
     public Committed read(String entityId, Source source, @Nullable Replay earlier, LongConsumer onReplaced) {
         return isEventSourced()
@@ -155,7 +146,7 @@ public final class CommittedStates {
         }
         StateRebuilder.Result result = rebuilder.result();
         if (result.fault() != null) {
-            throw new UnusableStateException(result.fault(), null);
+            throw new IllegalStateException(result.fault());
         }
         Object state = rebuilder.hasEvents(events) ? result.state() : null;
         return new Committed(result.sequenceNr(), state, encodedSizeOf(state), false, replay);
@@ -176,17 +167,10 @@ public final class CommittedStates {
             return new Committed(version, null, 0, false, null);
         }
         if (!(stored instanceof StoredState record)) {
-            throw new UnusableStateException(
-                    "expected an entity's state in the store, but found a "
-                            + stored.getClass().getName(),
-                    null);
+            throw new IllegalStateException("expected an entity's state in the store, but found a "
+                    + stored.getClass().getName());
         }
-        Object state;
-        try {
-            state = protocol.decodeState(record.state());
-        } catch (RuntimeException undecodable) {
-            throw new UnusableStateException(String.valueOf(undecodable.getMessage()), undecodable);
-        }
+        Object state = protocol.decodeState(record.state());
         return new Committed(
                 version,
                 state instanceof WorkflowState<?> workflow ? describe(workflow) : state,

@@ -269,16 +269,14 @@ public final class GeneratedViews implements GeneratedScenario {
                     history.since(isIncluded ? startStep : declaredAt.get(release), kind, id).stream()
                             .map(state -> state.flatMap(known -> known.rowIn(release)))
                             .toList();
-            if (found.isPresent() || isIncluded || page.failedEntities() == 0) {
-                assertThat(allowed)
-                        .as(
-                                isIncluded
-                                        ? "An included row must reflect the acknowledged writes of %s [%s]"
-                                        : "A page must be complete, and have only rows of committed states of %s [%s]",
-                                kind,
-                                id)
-                        .contains(found);
-            }
+            assertThat(allowed)
+                    .as(
+                            isIncluded
+                                    ? "An included row must reflect the acknowledged writes of %s [%s]"
+                                    : "A page must be complete, and have only rows of committed states of %s [%s]",
+                            kind,
+                            id)
+                    .contains(found);
             if (!allowed.get(allowed.size() - 1).equals(found)) {
                 reached.add(ViewPath.PAGE_LAGGED);
             } else if (allowed.size() == 1 && found.isPresent() && !isIncluded) {

@@ -1,0 +1,58 @@
+package dev.muster.runtime.view;
+
+import dev.muster.sharding.bridge.CommittedStates;
+import java.io.NotSerializableException;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+
+/** Marks the failures of a store, which are temporary, unlike those of an entity's data or code. */
+record MarkingSource(CommittedStates.Source source) implements CommittedStates.Source {
+    private static final int MAX_CAUSES = 10;
+
+    static final class StoreFailedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private StoreFailedException(Exception cause) {
+            super(Failures.describe(cause), cause);
+        }
+    }
+
+    @Override
+    public CommittedStates.Revision readState(String persistenceId) {
+        return mark(() -> source.readState(persistenceId));
+    }
+
+    @Override
+    public Optional<SelectedSnapshot> readNewestSnapshot(String snapshotId) {
+        return mark(() -> source.readNewestSnapshot(snapshotId));
+    }
+
+    @Override
+    public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        return mark(() -> source.replay(persistenceId, fromSequenceNr, consumer));
+    }
+
+    private static <T> T mark(Supplier<T> read) {
+        try {
+            return read.get();
+        } catch (Exception failed) { // Serializers throw checked exceptions undeclared.
+            if (isCorruptPayload(failed)) {
+                throw new IllegalStateException("a stored payload is corrupt: " + failed, failed);
+            }
+            throw new StoreFailedException(failed);
+        }
+    }
+
+    private static boolean isCorruptPayload(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+            if (cause instanceof NotSerializableException) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
