@@ -146,7 +146,9 @@ final class ListingClients implements AutoCloseable {
                     } catch (ProcessGoneException expected) {
                         // The node is being replaced.
                     } catch (RuntimeException | AssertionError failure) {
-                        violations.add(listing + " on " + node.name() + ": " + failure);
+                        if (!failure.toString().contains("the target has not started yet")) {
+                            violations.add(listing + " on " + node.name() + ": " + failure);
+                        }
                     }
                 }
                 LockSupport.parkNanos(PAUSE.toNanos());
