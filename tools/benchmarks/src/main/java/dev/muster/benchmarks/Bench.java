@@ -13,6 +13,7 @@ import dev.muster.benchmarks.journal.HistoryReadBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
 import dev.muster.benchmarks.lifecycle.HotEntityBenchmark;
 import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
+import dev.muster.benchmarks.limits.RateLimitBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;
 import dev.muster.benchmarks.locks.LockBenchmark;
 import dev.muster.benchmarks.measure.BenchOptions;
@@ -109,6 +110,10 @@ public final class Bench {
             POSTGRESQL,
             PG_PAGES,
             WORKFLOWS,
+            new Case(
+                    "rate-limit",
+                    "use of a rate limit, and the cost of a call as its queue grows",
+                    RateLimitBenchmark::run),
             new Case("delivery", "cost of exactly-once transfers between entities", DeliveryBenchmark::run),
             new Case("reminders", "cost of many pending reminders, and of a restart with them", ReminderBenchmark::run),
             new Case("watch", "latency and fan-out of watches, event feeds and topics", WatchBenchmark::run),
