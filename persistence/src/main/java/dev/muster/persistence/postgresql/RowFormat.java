@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.persistence.reading.DamagedDataException;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.io.ByteArrayInputStream;
@@ -113,7 +114,7 @@ public final class RowFormat {
         try (DataInputStream in = open(body)) {
             return new EventBody(in.readLong(), in.readUTF(), in.readUTF(), read(in), read(in));
         } catch (IOException malformed) {
-            throw new IllegalStateException("A stored event is damaged", malformed);
+            throw new DamagedDataException("A stored event is damaged", malformed);
         }
     }
 
@@ -125,7 +126,7 @@ public final class RowFormat {
             } while (in.available() > 0);
             return values;
         } catch (IOException malformed) {
-            throw new IllegalStateException("A stored snapshot or state is damaged", malformed);
+            throw new DamagedDataException("A stored snapshot or state is damaged", malformed);
         }
     }
 

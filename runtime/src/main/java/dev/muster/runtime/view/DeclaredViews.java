@@ -77,18 +77,18 @@ final class DeclaredViews {
     }
 
     /**
-     * Restarts the workers whose tables were retired or dropped by somebody else, which an idle worker does not notice.
+     * Restarts the workers whose tables were retired, dropped or set back by a restore, which an idle worker does not notice.
      */
     synchronized CompletableFuture<?> replaceLostTables(ViewStore store) {
-        Map<LocalView<?>, Long> filled = new HashMap<>();
-        all().forEach(view -> workerOf(view)
-                .flatMap(ViewWorker::filler)
-                .ifPresent(filler -> filled.put(view, filler.table().id())));
+        Map<LocalView<?>, ViewStore.Table> filled = new HashMap<>();
+        all().forEach(view ->
+                workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filled.put(view, filler.table())));
         return filled.isEmpty()
                 ? CompletableFuture.completedFuture(true)
                 : store.listTables()
-                        .thenAccept(tables -> filled.forEach((view, id) -> {
-                            if (tables.stream().noneMatch(table -> table.id() == id)) {
+                        .thenAccept(tables -> filled.forEach((view, known) -> {
+                            if (tables.stream()
+                                    .noneMatch(table -> table.id() == known.id() && table.step() >= known.step())) {
                                 view.host().executor().execute(() -> restartWorker(view));
                             }
                         }));

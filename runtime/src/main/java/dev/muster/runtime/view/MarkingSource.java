@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.persistence.reading.DamagedDataException;
 import dev.muster.sharding.bridge.CommittedStates;
 import java.io.NotSerializableException;
 import java.util.Optional;
@@ -49,7 +50,7 @@ record MarkingSource(CommittedStates.Source source) implements CommittedStates.S
     private static boolean isCorruptPayload(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
-            if (cause instanceof NotSerializableException) {
+            if (cause instanceof NotSerializableException || cause instanceof DamagedDataException) {
                 return true;
             }
         }

@@ -35,6 +35,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
@@ -54,6 +55,7 @@ public final class NodeViews implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(NodeViews.class);
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
     private static final Duration TABLE_CHECK_INTERVAL = Duration.ofSeconds(3);
+    private static final Duration REST_AFTER_FAILURES = Duration.ofSeconds(30);
     private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
 
     /** Pekko's list of members can be behind the event that reports a removal. */
@@ -81,6 +83,10 @@ public final class NodeViews implements AutoCloseable {
     /** When this node first saw each view that is being built in that state. */
     private final Map<String, Long> buildStartNanos = new HashMap<>();
 
+    /** Has the members whose workers have been failing, perhaps because only they cannot reach the rows. */
+    private final StoreAccess rowAccess;
+
+    private volatile long restsUntilNanos = System.nanoTime();
     private @Nullable Subscription removals;
     private volatile boolean isClosed;
 
@@ -98,6 +104,7 @@ public final class NodeViews implements AutoCloseable {
             boolean hasStore,
             @Nullable DataSource database) {
         this.system = system;
+        this.rowAccess = new StoreAccess((ExtendedActorSystem) system, "muster-view-access");
         DatabaseStore store = hasStore ? NodeStore.open(system) : null;
         ViewStore rows = store == null ? null : openRows(system, store, database, !tables.isEmpty());
         this.host = store == null || rows == null ? null : new NodeViewHost(system, store, rows);
@@ -143,6 +150,10 @@ public final class NodeViews implements AutoCloseable {
         if (!isEmpty()) {
             assignWorkers();
             checkTables(host);
+            rowAccess.start(
+                    List.of(ROLE),
+                    () -> System.nanoTime() - restsUntilNanos < 0,
+                    () -> CompletableFuture.completedFuture(true));
         }
         ViewHost running = host;
         ViewJanitor janitor = new ViewJanitor(running.store(), running.changeLog(), owner);
@@ -201,6 +212,11 @@ public final class NodeViews implements AutoCloseable {
                                 .lastFailure()
                                 .map(Failures::describe)
                                 .or(() -> views.workerOf(view).flatMap(ViewWorker::failure))
+                                .or(() -> views.workerOf(view)
+                                        .flatMap(ViewWorker::filler)
+                                        .filter(TableFiller::isWaitingForStore)
+                                        .map(filler ->
+                                                "the store cannot read some entities; see muster ctl views failures"))
                                 .map(reason -> ", which keeps failing: " + reason)
                                 .orElse(""));
     }
@@ -271,6 +287,9 @@ public final class NodeViews implements AutoCloseable {
             boolean isBlocked = !canTrustRows(view, mayMissWrites);
             view.setObstacle(isBlocked ? EARLIER_VERSION : null);
             views.setAssigned(view, isChosen && !isBlocked);
+            if (views.workerOf(view).filter(ViewWorker::keepsFailing).isPresent()) {
+                restsUntilNanos = System.nanoTime() + REST_AFTER_FAILURES.toNanos();
+            }
             CompletableFuture<Table> build =
                     firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
             if (isBlocked) {
@@ -320,7 +339,8 @@ public final class NodeViews implements AutoCloseable {
                         && !state.unreachable().contains(member))
                 .map(Member::address)
                 .toList();
-        List<Address> withStore = StoreAccess.of(system).retainHostsWithStore(table.entityType(), candidates);
+        List<Address> withStore = rowAccess.retainHostsWithStore(
+                ROLE, StoreAccess.of(system).retainHostsWithStore(table.entityType(), candidates));
         return (withStore.isEmpty() ? candidates : withStore)
                 .stream()
                         .max(Comparator.comparing(

@@ -120,6 +120,7 @@ final class TableFiller {
         this.queued = position;
         this.loaded = position;
         this.pass = position.isScanning() ? Pass.SCANNING : Pass.RETRYING;
+        this.hasStoreFailed = position.isScanning() && table.problemCount() > 0; // An earlier filler knew why.
         this.lastCommitNanos = host.platform().nanoTime();
         FillPosition.polledIdsOf(table.progress()).forEach(id -> polledVersions.put(id, 0L));
         this.feed = host.changeLog().follow(name.entityType(), idSource, position.offset());
@@ -143,6 +144,11 @@ final class TableFiller {
 
     synchronized Table table() {
         return table;
+    }
+
+    /** Returns whether the store has failed to read some entities, so that the build cannot end yet. */
+    synchronized boolean isWaitingForStore() {
+        return hasStoreFailed && !queued.isReady();
     }
 
     synchronized Set<String> polledIds() {

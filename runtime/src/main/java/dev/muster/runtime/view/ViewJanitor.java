@@ -38,12 +38,12 @@ final class ViewJanitor {
 
     /**
      * Deletes the undeclared tables of entity types that are being written, without waiting for a round. A rollback
-     * would otherwise present their outdated rows as complete. A table that is still being built can catch up unseen.
+     * would otherwise present their outdated rows as complete.
      */
     CompletableFuture<?> deleteOutdated(Predicate<TableName> isDeclared, Set<String> hostedTypes) {
         return store.listTables().thenCompose(tables -> {
             CompletableFuture<?>[] retired = tables.stream()
-                    .filter(table -> isOurs(table) && table.progress().isReady())
+                    .filter(this::isOurs)
                     .filter(table ->
                             hostedTypes.contains(nameOf(table).entityType()) && !isDeclared.test(nameOf(table)))
                     .map(this::retire)

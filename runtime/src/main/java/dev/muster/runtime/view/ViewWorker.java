@@ -24,6 +24,8 @@ final class ViewWorker {
     /** A filler that has run for this long has recovered, even if it had nothing to write. */
     private static final long RECOVERY_NANOS = Duration.ofSeconds(5).toNanos();
 
+    private static final int FAILURES_BEFORE_HANDOVER = 3;
+
     private final LocalView<?> view;
     private final ViewHost host;
     private @Nullable TableFiller filler;
@@ -70,6 +72,12 @@ final class ViewWorker {
     synchronized Optional<String> failure() {
         clearFailureIfRecovered();
         return lastFailure.isEmpty() ? Optional.empty() : Optional.of(lastFailure);
+    }
+
+    /** Returns whether several attempts in a row have failed, so that another node might do better. */
+    synchronized boolean keepsFailing() {
+        clearFailureIfRecovered();
+        return consecutiveFailures >= FAILURES_BEFORE_HANDOVER;
     }
 
     private CompletableFuture<?> fillOrRetire(Table table) {

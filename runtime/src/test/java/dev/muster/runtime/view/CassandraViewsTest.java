@@ -10,10 +10,13 @@ import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.View;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -65,6 +68,29 @@ class CassandraViewsTest extends NodeViewsContract {
         assertThatThrownBy(builder::start)
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContainingAll("views need a PostgreSQL database", "Node.Builder.viewDatabase");
+    }
+
+    @Test
+    void a_member_that_loses_the_view_database_leaves_its_views_to_another() {
+        PGSimpleDataSource losable = new PGSimpleDataSource();
+        losable.setUrl(rows.getUrl());
+        List<View<Lot.State>> views = IntStream.range(0, 8)
+                .mapToObj(n -> View.ofEvents("lots-" + n, Lot.class, Lot.State.class, (id, lot) -> Optional.of(lot)))
+                .toList();
+        Node.Builder first = builder();
+        Node.Builder second = builder().viewDatabase(losable);
+        views.forEach(first::view);
+        views.forEach(second::view);
+        try (Node healthy = first.start();
+                Node cutOff = second.seeds(healthy.self().node().address()).start()) {
+            await().atMost(PATIENCE).until(() -> cutOff.readiness().faults().isEmpty());
+
+            losable.setDatabaseName("missing");
+            healthy.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+
+            views.forEach(view ->
+                    await().atMost(PATIENCE).until(() -> get(healthy.view(view).count()) == 1));
+        }
     }
 
     private Node.Builder onCassandra(Node.Builder builder) {

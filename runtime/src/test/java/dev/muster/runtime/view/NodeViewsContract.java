@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 abstract class NodeViewsContract {
     static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    private static final View<String> NICKNAMES =
+    static final View<String> NICKNAMES =
             View.ofState("nicknames", Profile.class, String.class, (id, name) -> Optional.of(name));
     private static final View<SaleRow> SALES = View.ofWorkflow(
                     "sales",

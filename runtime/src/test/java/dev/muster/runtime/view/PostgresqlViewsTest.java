@@ -1,13 +1,16 @@
 package dev.muster.runtime.view;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.ViewPage;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -30,20 +33,60 @@ class PostgresqlViewsTest extends NodeViewsContract {
     }
 
     @Test
-    void an_idle_view_is_rebuilt_after_its_schema_was_dropped() throws SQLException {
-        try (Node node = builder().view(Lot.OPEN).start();
-                Connection connection = DriverManager.getConnection(url);
-                Statement statement = connection.createStatement()) {
+    void a_damaged_state_is_listed_and_does_not_hold_up_the_build() throws SQLException {
+        try (Node node = builder().start()) {
+            node.entity(Profile.class, "ann").await(new Profile.Rename("Annie"));
+            node.entity(Profile.class, "bob").await(new Profile.Rename("Bobby"));
+        }
+        execute("UPDATE muster.state SET body = substring(body FROM 1 FOR 3) WHERE id = 'Profile|bob'::bytea");
+
+        try (Node node = builder().view(NICKNAMES).start()) {
+            await().atMost(PATIENCE).until(() -> node.readiness().faults().isEmpty());
+            ViewPage<String> page = get(node.view(NICKNAMES).page(5));
+            assertThat(page.values()).containsExactly("Annie");
+            assertThat(page.failedEntities()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void an_idle_view_catches_up_after_its_tables_were_set_back() throws SQLException {
+        try (Node node = builder().view(Lot.OPEN).start()) {
             node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() -> get(node.view(Lot.OPEN).count()) == 1);
+            awaitIds(node, "a");
+            execute("CREATE TABLE earlier AS SELECT * FROM muster_views.view_table");
+            node.entity(Lot.class, "b").await(new Lot.Offer("ann", 1));
+            awaitIds(node, "a", "b");
 
-            statement.execute("DROP SCHEMA muster_views CASCADE");
+            execute("""
+                    UPDATE muster_views.view_table SET (step, log_offset) = (SELECT step, log_offset FROM earlier);
+                    DELETE FROM muster_views.view_row WHERE get_byte(body, 2) = ascii('b')""");
 
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() -> get(node.view(Lot.OPEN).count()) == 1);
+            awaitIds(node, "a", "b");
+        }
+    }
+
+    @Test
+    void an_idle_view_is_rebuilt_after_its_schema_was_dropped() throws SQLException {
+        try (Node node = builder().view(Lot.OPEN).start()) {
+            node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+            awaitIds(node, "a");
+
+            execute("DROP SCHEMA muster_views CASCADE");
+
+            awaitIds(node, "a");
+        }
+    }
+
+    private static void awaitIds(Node node, String... ids) {
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> get(node.view(Lot.OPEN).page(5)).ids().equals(List.of(ids)));
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url);
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
         }
     }
 }

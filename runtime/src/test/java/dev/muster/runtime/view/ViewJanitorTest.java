@@ -44,25 +44,12 @@ class ViewJanitorTest {
     }
 
     @Test
-    void only_a_built_table_whose_entities_are_hosted_is_deleted_at_once() {
-        TableName unbuilt = new TableName("lots", "03", "Lot", "ours");
-        TableName outdated = new TableName("lots", "01", "Lot", "ours");
-        open(CURRENT, FORMER, unbuilt);
-        for (TableName name : List.of(CURRENT, FORMER, outdated)) {
-            ViewStore.Table table = store.open(name.text()).join();
-            store.commit(
-                            table.id(),
-                            table.step(),
-                            new ViewStore.Progress("0", ">", true),
-                            List.of(),
-                            List.of(),
-                            List.of())
-                    .join();
-        }
+    void a_table_whose_entities_are_hosted_is_deleted_at_once() {
+        open(CURRENT, FORMER, new TableName("lots", "01", "Lot", "ours"));
 
         janitor.deleteOutdated(CURRENT::equals, Set.of("Lot")).join();
 
-        assertThat(tables()).containsExactlyInAnyOrder(CURRENT, FORMER, unbuilt);
+        assertThat(tables()).containsExactlyInAnyOrder(CURRENT, FORMER);
     }
 
     @Test
