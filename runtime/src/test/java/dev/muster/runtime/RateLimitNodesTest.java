@@ -41,6 +41,13 @@ class RateLimitNodesTest {
         }
     }
 
+    @Wire("Payment")
+    final class FreePayment extends Workflow<FreePayment, Plan> {
+        FreePayment() {
+            step("charge", plan -> call(key -> CompletableFuture.completedFuture(calls.add(plan.order()))));
+        }
+    }
+
     @Wire("Refund")
     final class Refund extends Workflow<Refund, Plan> {
         Refund() {
@@ -99,6 +106,19 @@ class RateLimitNodesTest {
 
             await().atMost(TIMEOUT).until(() -> calls.containsAll(orders));
             assertThat(calls).endsWith("6", "7", "8", "9", "10", "11");
+        }
+    }
+
+    @Test
+    void a_release_can_remove_the_last_limit_while_that_is_in_use() {
+        try (Node node = node().entity(Payment.class, Payment::new).start()) {
+            node.entity(Payment.class, "limited").await(Payment.start(new Plan("limited")));
+            await().atMost(TIMEOUT).until(() -> calls.contains("limited"));
+        }
+
+        try (Node node = node().entity(FreePayment.class, FreePayment::new).start()) {
+            node.entity(FreePayment.class, "free").await(FreePayment.start(new Plan("free")));
+            await().atMost(TIMEOUT).until(() -> calls.contains("free"));
         }
     }
 
