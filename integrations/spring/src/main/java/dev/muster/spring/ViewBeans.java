@@ -67,7 +67,8 @@ final class ViewBeans {
 
     /**
      * Gives a node on Cassandra the application's data source for the rows of its views, unless a customizer has chosen
-     * one. The application's migrations run first, because they may create the tables.
+     * one. The application's migrations run first, because they may create the tables. A node without views gets
+     * it if it leads to PostgreSQL, so that the rows of removed views are deleted.
      *
      * @throws StartFailure if the application has no data source, or several and no primary one
      */
@@ -75,6 +76,11 @@ final class ViewBeans {
             Node.Builder node, ConfigurableListableBeanFactory beanFactory, Environment environment) {
         ViewDeclarations views = BuilderAccess.declarationsOf(node).views();
         if (views.definitions().isEmpty()) {
+            boolean isPostgresql =
+                    environment.getProperty("spring.datasource.url", "").strip().startsWith("jdbc:postgresql:");
+            if (isPostgresql && views.database() == null) {
+                beanFactory.getBeanProvider(DataSource.class).ifUnique(node::viewDatabase);
+            }
             return;
         }
         if (views.database() == null) {

@@ -100,6 +100,17 @@ class ViewBeansTest {
     }
 
     @Test
+    void a_node_without_views_gets_a_postgresql_data_source_to_delete_former_rows() {
+        beans.registerSingleton("orders", orders);
+        Node.Builder node = onCassandra();
+
+        PostgresqlDefaults.applyTo(
+                node, beans, new MockEnvironment().withProperty("spring.datasource.url", "jdbc:postgresql:shop"));
+
+        assertThat(BuilderAccess.declarationsOf(node).views().database()).isSameAs(orders);
+    }
+
+    @Test
     void a_customizer_or_the_primary_bean_chooses_among_data_sources() {
         RootBeanDefinition primary = new RootBeanDefinition(DataSource.class, () -> orders);
         primary.setPrimary(true);

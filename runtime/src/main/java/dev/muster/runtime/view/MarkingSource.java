@@ -2,15 +2,21 @@ package dev.muster.runtime.view;
 
 import dev.muster.persistence.reading.DamagedDataException;
 import dev.muster.sharding.bridge.CommittedStates;
+import dev.muster.sharding.bridge.StoredSizes;
 import java.io.NotSerializableException;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
-/** Marks the failures of a store, which are temporary, unlike those of an entity's data or code. */
-record MarkingSource(CommittedStates.Source source) implements CommittedStates.Source {
+/**
+ * Marks the failures of a store, which are temporary, unlike those of an entity's data or code.
+ *
+ * @param onEventRead receives the size of each event
+ */
+record MarkingSource(CommittedStates.Source source, LongConsumer onEventRead) implements CommittedStates.Source {
     private static final int MAX_CAUSES = 10;
 
     static final class StoreFailedException extends RuntimeException {
@@ -33,7 +39,10 @@ record MarkingSource(CommittedStates.Source source) implements CommittedStates.S
 
     @Override
     public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        return mark(() -> source.replay(persistenceId, fromSequenceNr, consumer));
+        return mark(() -> source.replay(persistenceId, fromSequenceNr, event -> {
+            onEventRead.accept(StoredSizes.eventBytesOf(event.payload()));
+            consumer.accept(event);
+        }));
     }
 
     private static <T> T mark(Supplier<T> read) {

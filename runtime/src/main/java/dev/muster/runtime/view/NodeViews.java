@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
@@ -157,7 +158,7 @@ public final class NodeViews implements AutoCloseable {
         }
         ViewHost running = host;
         ViewJanitor janitor = new ViewJanitor(running.store(), running.changeLog(), owner);
-        Runnable deleteOutdated = () -> cleanUp(() -> janitor.deleteOutdated(this::isDeclared, hostedTypes), () -> {});
+        Runnable deleteOutdated = () -> deleteOutdated(running, janitor, hostedTypes, 1);
         removals = membership.subscribe(event -> {
             if (event instanceof MembershipEvent.Removed) {
                 running.schedule(REMOVAL_DELAY, deleteOutdated);
@@ -358,10 +359,21 @@ public final class NodeViews implements AutoCloseable {
     private void scheduleCleanUp(ViewHost running, ViewJanitor janitor) {
         running.schedule(
                 CLEAN_UP_INTERVAL,
-                () -> cleanUp(() -> janitor.runRound(this::isDeclared), () -> scheduleCleanUp(running, janitor)));
+                () -> cleanUp(
+                        () -> janitor.runRound(this::isDeclared), hasFailed -> scheduleCleanUp(running, janitor)));
     }
 
-    private void cleanUp(Supplier<CompletableFuture<?>> work, Runnable afterward) {
+    /** Leaves the tables to the regular rounds once those have had their turn. */
+    private void deleteOutdated(ViewHost running, ViewJanitor janitor, Set<String> hostedTypes, int attempt) {
+        cleanUp(() -> janitor.deleteOutdated(this::isDeclared, hostedTypes), hasFailed -> {
+            Duration delay = Duration.ofSeconds(1L << attempt);
+            if (hasFailed && delay.compareTo(CLEAN_UP_INTERVAL) < 0) {
+                running.schedule(delay, () -> deleteOutdated(running, janitor, hostedTypes, attempt + 1));
+            }
+        });
+    }
+
+    private void cleanUp(Supplier<CompletableFuture<?>> work, Consumer<Boolean> afterward) {
         if (isClosed) {
             return;
         }
@@ -373,7 +385,7 @@ public final class NodeViews implements AutoCloseable {
                                 "Failed to delete unused rows of views, and will retry: [{}]",
                                 Failures.describe(failure));
                     }
-                    afterward.run();
+                    afterward.accept(failure != null);
                 });
     }
 

@@ -18,7 +18,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  */
 record ReaderSource(DatabaseStore store) implements CommittedStates.Source {
     private static final int MAX_PAGE_EVENTS = 5000;
-    private static final int MAX_PAGE_BYTES = 1 << 20;
+    static final int MAX_PAGE_BYTES = 1 << 20;
 
     @Override
     public CommittedStates.Revision readState(String persistenceId) {

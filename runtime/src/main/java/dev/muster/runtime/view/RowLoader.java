@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,7 +140,7 @@ final class RowLoader<R> {
         return host.platform().orTimeout(call.result, TIME_LIMIT).exceptionally(timeout -> call.abandon());
     }
 
-    /** Returns how many loads should run at a time, judging by the size of the recent states. */
+    /** Returns how many loads should run at a time, judging by the recent states and their pages of events. */
     synchronized int maxRunningLoads() {
         long fitting = recentStateBytes == 0 ? 0 : heapShare / recentStateBytes;
         return (int) Math.max(MIN_RUNNING_LOADS, Math.min(MAX_RUNNING_LOADS, fitting));
@@ -156,10 +157,16 @@ final class RowLoader<R> {
 
     private Loaded compute(Call call) {
         String entityId = call.entityId;
+        AtomicLong eventBytes = new AtomicLong();
         Committed committed;
         try {
-            committed = states.read(entityId, new MarkingSource(host.source()), takeReplay(entityId), call::onReplaced);
+            committed = states.read(
+                    entityId,
+                    new MarkingSource(host.source(), eventBytes::addAndGet),
+                    takeReplay(entityId),
+                    call::onReplaced);
         } catch (MarkingSource.StoreFailedException failed) {
+            onStateRead(heapShare); // The loads themselves may be overwhelming the store.
             return call.unread(
                     new Failure("Failed to read the store: " + failed.getMessage(), failed.getCause(), true));
         } catch (Throwable thrown) { // Constructors, upcasts and apply are user code.
@@ -167,7 +174,8 @@ final class RowLoader<R> {
         }
         call.onReplaced(committed.version());
         long heapBytes = ENTRY_OVERHEAD_BYTES + (long) HEAP_BYTES_PER_ENCODED_BYTE * committed.encodedBytes();
-        onStateRead(heapBytes);
+        long pageBytes = Math.min(eventBytes.get(), ReaderSource.MAX_PAGE_BYTES);
+        onStateRead(Math.max(heapBytes, HEAP_BYTES_PER_ENCODED_BYTE * pageBytes));
         Object state = committed.state();
         Row absence = RowCodec.encodeAbsence(entityId, committed.version());
         if (state == null) {

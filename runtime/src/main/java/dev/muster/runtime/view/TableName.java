@@ -33,9 +33,11 @@ public record TableName(String view, String fingerprint, String entityType, Stri
                 .filter(candidate -> candidate.type() == view.entityClass())
                 .map(EntityType::name)
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("the view [" + view.name() + "] lists "
-                        + view.entityClass().getSimpleName()
-                        + ", which this node does not host; register it with entity(...)"));
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                "the view [" + view.name() + "] lists "
+                                        + view.entityClass().getSimpleName()
+                                        + ", which this node does not host; register it with entity(...), or in Spring with @EntityComponent"));
         return new TableName(
                 view.name(),
                 view.fingerprint(type + " " + CommittedStates.describeInterpretation(protocols, type)),
