@@ -43,7 +43,9 @@ public final class TraceFormat {
                 trace,
                 maxEntries,
                 entry -> text.append(toLine(entry)).append('\n'),
-                omitted -> text.append("               ... ").append(omitted).append(" steps omitted\n"));
+                omitted -> text.append("               ... ")
+                        .append(omitted)
+                        .append(" steps omitted; see ApplicationKit.trace()\n"));
         return text.toString();
     }
 

@@ -80,7 +80,8 @@ class TicketShopTest {
             HttpResponse<String> response = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(409);
-            assertThat(response.body()).contains("Order [1] is not waiting for a signal at the step [check out]");
+            assertThat(response.body())
+                    .contains("Order [1] is not waiting for a signal at the step [check out]: it has not been started");
         }
     }
 }

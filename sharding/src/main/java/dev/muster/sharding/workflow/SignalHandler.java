@@ -48,7 +48,8 @@ final class SignalHandler<P> {
                 .orElse(null);
         if (step == null) {
             return new Effect.Reject<>(context.name() + " is not waiting for a signal at the step ["
-                    + steps.get(0).name() + "]: " + context.status());
+                    + steps.get(0).name() + "]: "
+                    + (progress.phase() == SagaPhase.NEW ? "it has not been started" : context.status()));
         }
         // A step that is stuck may not have checked its condition yet, so its next attempt decides about the signal.
         boolean mustStore =

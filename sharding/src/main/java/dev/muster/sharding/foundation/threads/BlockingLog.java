@@ -63,7 +63,7 @@ final class BlockingLog {
         } else {
             LOG.warn(
                     "{} has blocked its thread for more than {} s {}. Move blocking work to pipeBlocking, or to"
-                            + " callBlocking in a workflow",
+                            + " callBlocking in a workflow. If the stack shows none, the node is short of CPU",
                     entity.label(),
                     seconds,
                     describeActivity(entity),
