@@ -77,21 +77,20 @@ final class DeclaredViews {
     }
 
     /**
-     * Restarts the workers whose tables were retired, dropped or set back by a restore, which an idle worker does not notice.
+     * Returns the tables, and restarts the workers whose tables were retired, dropped or set back by a restore, which an idle worker does not notice.
      */
-    synchronized CompletableFuture<?> replaceLostTables(ViewStore store) {
+    synchronized CompletableFuture<List<ViewStore.Table>> listTablesAndReplaceLost(ViewStore store) {
         Map<LocalView<?>, ViewStore.Table> filled = new HashMap<>();
         all().forEach(view ->
                 workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filled.put(view, filler.table())));
-        return filled.isEmpty()
-                ? CompletableFuture.completedFuture(true)
-                : store.listTables()
-                        .thenAccept(tables -> filled.forEach((view, known) -> {
-                            if (tables.stream()
-                                    .noneMatch(table -> table.id() == known.id() && table.step() >= known.step())) {
-                                view.host().executor().execute(() -> restartWorker(view));
-                            }
-                        }));
+        return store.listTables().thenApply(tables -> {
+            filled.forEach((view, known) -> {
+                if (tables.stream().noneMatch(table -> table.id() == known.id() && table.step() >= known.step())) {
+                    view.host().executor().execute(() -> restartWorker(view));
+                }
+            });
+            return tables;
+        });
     }
 
     synchronized Optional<ViewWorker> workerOf(LocalView<?> view) {

@@ -1,7 +1,5 @@
 package dev.muster.runtime.view;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.Subscription;
@@ -21,7 +19,6 @@ import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +33,6 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
@@ -46,8 +42,7 @@ import org.slf4j.Logger;
 
 /**
  * The views of a real node. Each member advertises its tables as roles, and every table's worker runs on one of the
- * members that declare it, so both releases keep their own rows current during a rolling deployment. Members choose by
- * rendezvous hashing, without agreement, because two workers of one table are safe. Thread safe.
+ * members that declare it, so both releases keep their own rows current during a rolling deployment. See {@link WorkerChoice}. Thread safe.
  */
 public final class NodeViews implements AutoCloseable {
     /** The role of members whose writes every change log reports. */
@@ -56,7 +51,6 @@ public final class NodeViews implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(NodeViews.class);
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
     private static final Duration TABLE_CHECK_INTERVAL = Duration.ofSeconds(3);
-    private static final Duration REST_AFTER_FAILURES = Duration.ofSeconds(30);
     private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
 
     /** Pekko's list of members can be behind the event that reports a removal. */
@@ -84,10 +78,7 @@ public final class NodeViews implements AutoCloseable {
     /** When this node first saw each view that is being built in that state. */
     private final Map<String, Long> buildStartNanos = new HashMap<>();
 
-    /** Has the members whose workers have been failing, perhaps because only they cannot reach the rows. */
-    private final StoreAccess rowAccess;
-
-    private volatile long restsUntilNanos = System.nanoTime();
+    private final WorkerChoice choice = new WorkerChoice();
     private @Nullable Subscription removals;
     private volatile boolean isClosed;
 
@@ -105,7 +96,6 @@ public final class NodeViews implements AutoCloseable {
             boolean hasStore,
             @Nullable DataSource database) {
         this.system = system;
-        this.rowAccess = new StoreAccess((ExtendedActorSystem) system, "muster-view-access");
         DatabaseStore store = hasStore ? NodeStore.open(system) : null;
         ViewStore rows = store == null ? null : openRows(system, store, database, !tables.isEmpty());
         this.host = store == null || rows == null ? null : new NodeViewHost(system, store, rows);
@@ -148,14 +138,6 @@ public final class NodeViews implements AutoCloseable {
         if (host == null) {
             return;
         }
-        if (!isEmpty()) {
-            assignWorkers();
-            checkTables(host);
-            rowAccess.start(
-                    List.of(ROLE),
-                    () -> System.nanoTime() - restsUntilNanos < 0,
-                    () -> CompletableFuture.completedFuture(true));
-        }
         ViewHost running = host;
         ViewJanitor janitor = new ViewJanitor(running.store(), running.changeLog(), owner);
         Runnable deleteOutdated = () -> deleteOutdated(running, janitor, hostedTypes, 1);
@@ -165,6 +147,10 @@ public final class NodeViews implements AutoCloseable {
             }
         });
         running.executor().execute(deleteOutdated);
+        if (!isEmpty()) {
+            assignWorkers();
+            checkTables(running, deleteOutdated);
+        }
         scheduleCleanUp(running, janitor);
     }
 
@@ -284,12 +270,17 @@ public final class NodeViews implements AutoCloseable {
                         .anyMatch(member -> !member.hasRole(ROLE) && !ReleaseRoles.hostsNothing(member.getRoles()));
         for (LocalView<?> view : views.all()) {
             String name = view.tableName().view();
-            boolean isChosen = chooseWorker(view.tableName(), state).equals(Optional.of(cluster.selfAddress()));
+            List<Address> ranking = WorkerChoice.rank(view.tableName(), findCandidates(view.tableName(), state));
+            boolean isSuperseded =
+                    views.workerOf(view).filter(ViewWorker::hasBeenSuperseded).isPresent();
+            boolean isChosen = choice.shouldRun(view.tableName(), ranking.indexOf(cluster.selfAddress()), isSuperseded);
             boolean isBlocked = !canTrustRows(view, mayMissWrites);
             view.setObstacle(isBlocked ? EARLIER_VERSION : null);
             views.setAssigned(view, isChosen && !isBlocked);
-            if (views.workerOf(view).filter(ViewWorker::keepsFailing).isPresent()) {
-                restsUntilNanos = System.nanoTime() + REST_AFTER_FAILURES.toNanos();
+            if (ranking.size() > 1) {
+                views.workerOf(view)
+                        .flatMap(ViewWorker::filler)
+                        .ifPresent(filler -> filler.commitIfIdleFor(WorkerChoice.HEARTBEAT_INTERVAL));
             }
             CompletableFuture<Table> build =
                     firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
@@ -305,12 +296,21 @@ public final class NodeViews implements AutoCloseable {
     }
 
     /** Ignores a failure, which the queries and the workers report. */
-    private void checkTables(ViewHost running) {
+    private void checkTables(ViewHost running, Runnable onTableGone) {
         if (!isClosed) {
             CompletableFuture<?> unused = CompletableFuture.completedFuture(true)
-                    .thenCompose(due -> views.replaceLostTables(running.store()))
-                    .whenComplete(
-                            (done, failure) -> running.schedule(TABLE_CHECK_INTERVAL, () -> checkTables(running)));
+                    .thenCompose(due -> views.listTablesAndReplaceLost(running.store()))
+                    .thenAcceptAsync(tables -> onTablesListed(tables, onTableGone), running.executor())
+                    .whenComplete((done, failure) ->
+                            running.schedule(TABLE_CHECK_INTERVAL, () -> checkTables(running, onTableGone)));
+        }
+    }
+
+    private synchronized void onTablesListed(List<Table> tables, Runnable onTableGone) {
+        List<TableName> declared =
+                views.all().stream().map(LocalView::tableName).toList();
+        if (choice.onListed(declared, tables, System.nanoTime())) {
+            onTableGone.run();
         }
     }
 
@@ -333,20 +333,15 @@ public final class NodeViews implements AutoCloseable {
         return !discards.containsKey(name);
     }
 
-    private Optional<Address> chooseWorker(TableName table, CurrentClusterState state) {
+    private List<Address> findCandidates(TableName table, CurrentClusterState state) {
         List<Address> candidates = membersOf(state).stream()
                 .filter(member -> member.hasRole(table.role())
                         && member.status().equals(MemberStatus.up())
                         && !state.unreachable().contains(member))
                 .map(Member::address)
                 .toList();
-        List<Address> withStore = rowAccess.retainHostsWithStore(
-                ROLE, StoreAccess.of(system).retainHostsWithStore(table.entityType(), candidates));
-        return (withStore.isEmpty() ? candidates : withStore)
-                .stream()
-                        .max(Comparator.comparing(
-                                address -> KeyEncoding.sha256((table.fingerprint() + address).getBytes(UTF_8)),
-                                FieldFilter.KEY_ORDER));
+        List<Address> withStore = StoreAccess.of(system).retainHostsWithStore(table.entityType(), candidates);
+        return withStore.isEmpty() ? candidates : withStore;
     }
 
     private static List<Member> membersOf(CurrentClusterState state) {

@@ -94,6 +94,7 @@ final class TableFiller {
     private boolean isReadingFeed;
     private boolean isReadingPage;
     private boolean isCommitting;
+    private boolean isCommitDue;
     private boolean isSlowLoadCheckScheduled;
     private long lastCommitNanos;
     private long oldestUnwrittenMillis = Long.MAX_VALUE;
@@ -130,6 +131,13 @@ final class TableFiller {
     synchronized CompletableFuture<Void> start() {
         advance();
         return ended;
+    }
+
+    /** Commits even if nothing has changed, which shows the other nodes that the table has a worker. */
+    synchronized void commitIfIdleFor(Duration time) {
+        if (!isCommitting && host.platform().nanoTime() - lastCommitNanos >= time.toNanos()) {
+            resume(() -> isCommitDue = true);
+        }
     }
 
     synchronized void stop() {
@@ -331,7 +339,7 @@ final class TableFiller {
         boolean isOffsetDue = host.platform().nanoTime() - lastCommitNanos >= IDLE_COMMIT_NANOS;
         Progress compared =
                 isOffsetDue ? progress : new Progress(stored.offset(), progress.scanPosition(), progress.isReady());
-        if (unwrittenRows.isEmpty() && unwrittenOutcomes.isEmpty() && compared.equals(stored)) {
+        if (!isCommitDue && unwrittenRows.isEmpty() && unwrittenOutcomes.isEmpty() && compared.equals(stored)) {
             if (onPositionStored(position)) {
                 commitIfNeeded();
             }
@@ -352,6 +360,7 @@ final class TableFiller {
         oldestCommittingMillis = oldestUnwrittenMillis;
         oldestUnwrittenMillis = Long.MAX_VALUE;
         isCommitting = true;
+        isCommitDue = false;
         run(
                 () -> host.store().commit(table.id(), table.step(), progress, rows, problems, solved),
                 committed -> onCommitted(committed, position, rows.size()));

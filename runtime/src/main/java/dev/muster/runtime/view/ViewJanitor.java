@@ -38,7 +38,7 @@ final class ViewJanitor {
 
     /**
      * Deletes the undeclared tables of entity types that are being written, without waiting for a round. A rollback
-     * would otherwise present their outdated rows as complete.
+     * would otherwise present their outdated rows as complete. Also purges the tables that were retired for a rebuild.
      */
     CompletableFuture<?> deleteOutdated(Predicate<TableName> isDeclared, Set<String> hostedTypes) {
         return store.listTables().thenCompose(tables -> {
@@ -48,7 +48,7 @@ final class ViewJanitor {
                             hostedTypes.contains(nameOf(table).entityType()) && !isDeclared.test(nameOf(table)))
                     .map(this::retire)
                     .toArray(CompletableFuture<?>[]::new);
-            return retired.length == 0
+            return tables.isEmpty()
                     ? completedFuture(null)
                     : CompletableFuture.allOf(retired).thenCompose(all -> purge());
         });

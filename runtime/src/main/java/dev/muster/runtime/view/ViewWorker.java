@@ -24,12 +24,11 @@ final class ViewWorker {
     /** A filler that has run for this long has recovered, even if it had nothing to write. */
     private static final long RECOVERY_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private static final int FAILURES_BEFORE_HANDOVER = 3;
-
     private final LocalView<?> view;
     private final ViewHost host;
     private @Nullable TableFiller filler;
     private boolean isStopped;
+    private boolean hasBeenSuperseded;
     private int consecutiveFailures;
     private String lastFailure = "";
     private long behindSinceMillis = Long.MAX_VALUE;
@@ -74,10 +73,9 @@ final class ViewWorker {
         return lastFailure.isEmpty() ? Optional.empty() : Optional.of(lastFailure);
     }
 
-    /** Returns whether several attempts in a row have failed, so that another node might do better. */
-    synchronized boolean keepsFailing() {
-        clearFailureIfRecovered();
-        return consecutiveFailures >= FAILURES_BEFORE_HANDOVER;
+    /** Returns whether another worker has ever committed while this one was running. */
+    synchronized boolean hasBeenSuperseded() {
+        return hasBeenSuperseded;
     }
 
     private CompletableFuture<?> fillOrRetire(Table table) {
@@ -126,7 +124,11 @@ final class ViewWorker {
         filler = started;
         fillerStartNanos = host.platform().nanoTime();
         fillerStartStep = table.step();
-        return started.start();
+        CompletableFuture<Void> ended = started.start();
+        if (hasBeenSuperseded) {
+            started.commitIfIdleFor(Duration.ZERO); // A busy rival would always commit before the first load ends.
+        }
+        return ended;
     }
 
     private synchronized void onEnded(@Nullable Throwable failure) {
@@ -142,6 +144,7 @@ final class ViewWorker {
         behindSinceMillis = Math.min(behindSinceMillis, nowMillis);
         Throwable cause = Failures.unwrap(failure);
         String reason = Failures.describe(cause);
+        hasBeenSuperseded |= cause instanceof TableFiller.SupersededException;
         boolean isExpected =
                 cause instanceof TableFiller.SupersededException || cause instanceof ChangeLog.InvalidOffsetException;
         if (!isExpected && !reason.equals(lastFailure)) {

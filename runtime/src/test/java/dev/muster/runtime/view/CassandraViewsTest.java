@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -74,6 +75,8 @@ class CassandraViewsTest extends NodeViewsContract {
     void a_member_that_loses_the_view_database_leaves_its_views_to_another() {
         PGSimpleDataSource losable = new PGSimpleDataSource();
         losable.setUrl(rows.getUrl());
+        losable.setUser(rows.getUser());
+        losable.setPassword(rows.getPassword());
         List<View<Lot.State>> views = IntStream.range(0, 8)
                 .mapToObj(n -> View.ofEvents("lots-" + n, Lot.class, Lot.State.class, (id, lot) -> Optional.of(lot)))
                 .toList();
@@ -83,7 +86,8 @@ class CassandraViewsTest extends NodeViewsContract {
         views.forEach(second::view);
         try (Node healthy = first.start();
                 Node cutOff = second.seeds(healthy.self().node().address()).start()) {
-            await().atMost(PATIENCE).until(() -> cutOff.readiness().faults().isEmpty());
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(cutOff.readiness().faults()).isEmpty());
 
             losable.setDatabaseName("missing");
             healthy.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));

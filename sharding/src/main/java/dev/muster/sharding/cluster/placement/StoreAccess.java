@@ -17,17 +17,10 @@ public final class StoreAccess implements Extension {
     private static final PerSystemExtensionId<StoreAccess> ID = new PerSystemExtensionId<>(StoreAccess::new);
 
     private final ExtendedActorSystem system;
-    private final String actorName;
     private final StoreAccessTable table = new StoreAccessTable();
 
     private StoreAccess(ExtendedActorSystem system) {
-        this(system, StoreAccessActor.NAME);
-    }
-
-    /** Creates an instance for another database, whose reports go to the actors with this name and move no shards. */
-    public StoreAccess(ExtendedActorSystem system, String actorName) {
         this.system = system;
-        this.actorName = actorName;
     }
 
     public static StoreAccess of(ClassicActorSystemProvider system) {
@@ -45,7 +38,7 @@ public final class StoreAccess implements Extension {
         system.systemActorOf(
                 Props.create(
                         StoreAccessActor.class, () -> new StoreAccessActor(table, storedTypes, isStoreLost, probe)),
-                actorName);
+                StoreAccessActor.NAME);
     }
 
     /** Returns those hosts of an entity type that have not reported losing the store. */
