@@ -362,6 +362,32 @@ class RateLimitsTest {
     }
 
     @Test
+    void a_call_that_gets_its_turn_just_before_the_deadline_counts_if_it_succeeds() {
+        CompletableFuture<String> response = new CompletableFuture<>();
+        provider = order -> response;
+        run(step -> step.limit(RateLimit.perMinute("provider", 6)).within(Duration.ofSeconds(11)));
+        start(2);
+        app.advance(Duration.ofSeconds(13));
+        assertThat(calls).hasSize(2);
+
+        response.complete("charged");
+        app.settle();
+
+        assertThat(status("1").phase()).isEqualTo(Phase.DONE);
+    }
+
+    @Test
+    void a_limited_call_that_does_not_end_misses_its_deadline_after_as_long_again() {
+        provider = order -> new CompletableFuture<>();
+        run(step -> step.limit(ONE_A_MINUTE).within(Duration.ofSeconds(10)));
+        start(1);
+
+        app.advance(Duration.ofSeconds(21));
+
+        assertThat(status("0").phase()).isEqualTo(Phase.UNDOING);
+    }
+
+    @Test
     void an_operator_cannot_retry_past_the_limit() {
         run(step -> step.limit(ONE_A_MINUTE));
         start(2);

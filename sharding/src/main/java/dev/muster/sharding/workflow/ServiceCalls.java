@@ -169,6 +169,11 @@ final class ServiceCalls {
         return attempt == null || attempt.hasMissedPermit() ? limitedCalls.get(idempotencyKey) : null;
     }
 
+    /** Returns whether a call has had its turn under a rate limit, and has been sent. */
+    boolean hasSentLimited(String idempotencyKey) {
+        return limitedCalls.containsKey(idempotencyKey) && findUnsent(idempotencyKey) == null;
+    }
+
     boolean hasAttempt(String idempotencyKey) {
         return attempts.containsKey(idempotencyKey);
     }

@@ -109,6 +109,11 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         Duration delay = WorkflowReminders.delayOfDeadline(main, context.nowMillis());
+        if (delay == null
+                && progress.awaited() == AwaitedInput.CALL
+                && context.calls().hasSentLimited(main.idempotencyKey())) {
+            delay = WorkflowReminders.delayForLimitedCall(main, context.nowMillis());
+        }
         if (delay != null) {
             return transition
                     .toWrite()

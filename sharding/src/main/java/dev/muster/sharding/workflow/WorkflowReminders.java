@@ -40,6 +40,8 @@ public final class WorkflowReminders<P> {
     /** The minimum interval at which a dropped or extended deadline is checked again, in case of a rollback. */
     private static final long MIN_DEADLINE_RECHECK_MILLIS = 60_000;
 
+    private static final long LIMITED_CALL_RECHECK_MILLIS = 1000;
+
     /** Covers the longest ask, whose request Muster resends by itself if the workflow moves. */
     static final Duration MIN_RETENTION_FOR_RETRIES = Duration.ofHours(1);
 
@@ -141,6 +143,23 @@ public final class WorkflowReminders<P> {
         Duration left = timeout.minusMillis(Math.max(0, waitedMillis));
         // No time has passed only if the workflow overrides now() with a fixed clock.
         return waitedMillis <= 0 || left.compareTo(Duration.ZERO) <= 0 ? null : Collections.min(List.of(left, recheck));
+    }
+
+    /**
+     * Returns when to check the deadline again for a limited call that is under way, or null if its time is up. In an
+     * overload, every call gets its turn just before its deadline, so all of them would be made and then compensated.
+     */
+    static @Nullable Duration delayForLimitedCall(StepRun<?> run, long nowMillis) {
+        StepDefinition<?, ?> step = run.definition();
+        Duration timeout = step == null ? null : step.timeout();
+        if (timeout == null) {
+            return null;
+        }
+        long overdueMillis = nowMillis - run.progress().sinceMillis() - timeout.toMillis();
+        long leftMillis = Math.min(timeout.toMillis(), CALL_TIMEOUT.toMillis()) - overdueMillis;
+        return overdueMillis < 0 || leftMillis <= 0
+                ? null
+                : Duration.ofMillis(Math.min(leftMillis, LIMITED_CALL_RECHECK_MILLIS));
     }
 
     private void updateDeadline() {
