@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,31 @@ class RateLimitNodesTest {
         Refund() {
             step("refund", plan -> call(key -> CompletableFuture.completedFuture(calls.add(plan.order()))))
                     .limit(PROVIDER);
+        }
+    }
+
+    /** Is slow to encode, which has the effect of a slow store. */
+    record Mailing(int size) {
+        @Override
+        public int size() {
+            LockSupport.parkNanos(Duration.ofMillis(40).toNanos());
+            return size;
+        }
+
+        List<String> addresses() {
+            return IntStream.range(0, size).mapToObj(Integer::toString).toList();
+        }
+    }
+
+    final class Newsletter extends Workflow<Newsletter, Mailing> {
+        Newsletter() {
+            forEach(
+                            "send",
+                            Mailing::addresses,
+                            address -> address,
+                            (plan, address) -> call(key -> CompletableFuture.completedFuture(calls.add(address))))
+                    .limit(RateLimit.perSecond("mail", 50))
+                    .concurrency(100);
         }
     }
 
@@ -106,6 +132,15 @@ class RateLimitNodesTest {
 
             await().atMost(TIMEOUT).until(() -> calls.containsAll(orders));
             assertThat(calls).endsWith("6", "7", "8", "9", "10", "11");
+        }
+    }
+
+    @Test
+    void permits_do_not_expire_behind_the_writes_of_other_branches() {
+        try (Node node = node().entity(Newsletter.class, Newsletter::new).start()) {
+            node.entity(Newsletter.class, "weekly").tell(Newsletter.start(new Mailing(1000)));
+
+            await().atMost(TIMEOUT.multipliedBy(3)).until(() -> calls.size() >= 350);
         }
     }
 

@@ -97,6 +97,11 @@ final class LimitedCall {
                 : decision;
     }
 
+    /** Returns the permit if it has arrived. */
+    synchronized @Nullable Permit permit() {
+        return decision == null ? null : decision.permit();
+    }
+
     /** Gives the permit back, now or when it arrives. The call must not have been started. */
     void abandon() {
         if (!tryDecide(NO_PERMIT, Workflow::status)) {

@@ -169,6 +169,19 @@ final class ServiceCalls {
         return attempt == null || attempt.hasMissedPermit() ? limitedCalls.get(idempotencyKey) : null;
     }
 
+    /** Returns the calls whose permits have arrived, and that have not been started. */
+    List<LimitedCall> findPermitted() {
+        return limitedCalls.values().stream()
+                .filter(call ->
+                        call.permit() != null && !hasAttempt(call.target().idempotencyKey()))
+                .toList();
+    }
+
+    /** Puts an input from a rate limit at the end of the workflow's mailbox. */
+    void repeatLimitInput(String tag) {
+        startPipe(pipe -> pipe.accept(() -> context.host().createCallCompletedRequest(tag, 0, "", false)));
+    }
+
     /** Returns whether a call has had its turn under a rate limit, and has been sent. */
     boolean hasSentLimited(String idempotencyKey) {
         return limitedCalls.containsKey(idempotencyKey) && findUnsent(idempotencyKey) == null;

@@ -18,6 +18,7 @@ import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -218,8 +219,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     private Effect<Void> onLimitInput(StepRun<P> run) {
         SagaProgress progress = run.progress();
         if (progress.waitsForLimit()) {
-            run.saga().retryNow();
-            return transition.toWrite().thenDone();
+            return writeAfterPermittedCalls(run, () -> run.saga().retryNow());
         }
         LimitedCall call = context.calls().findUnsent(run.idempotencyKey());
         RateLimits.Decision decision =
@@ -228,19 +228,49 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         Permit permit = decision.permit();
+        if (permit != null && mayStart(run, call) && !context.calls().hasAttempt(run.idempotencyKey())) {
+            context.calls().startWithPermit(call, permit);
+            return new Effect.Done();
+        }
+        return writeAfterPermittedCalls(run, () -> run.postpone(call, decision.sleep(), context.nowMillis()));
+    }
+
+    /**
+     * Stores a change, unless permits of other branches have arrived, which would expire behind many such writes. Their
+     * calls then start, and the input is repeated, because a write in the same turn could withdraw those calls.
+     */
+    private Effect<Void> writeAfterPermittedCalls(StepRun<P> run, Runnable change) {
+        if (startPermittedCalls()) {
+            context.calls().repeatLimitInput(run.tag());
+            return new Effect.Done();
+        }
+        change.run();
+        return transition.toWrite().thenDone();
+    }
+
+    private boolean startPermittedCalls() {
+        boolean hasStarted = false;
+        for (LimitedCall call : context.calls().findPermitted()) {
+            StepRun<P> run = transition.findRun(call.target().tag());
+            if (run != null && mayStart(run, call)) {
+                context.calls().startWithPermit(call, Objects.requireNonNull(call.permit()));
+                hasStarted = true;
+            }
+        }
+        return hasStarted;
+    }
+
+    private boolean mayStart(StepRun<P> run, LimitedCall call) {
+        SagaProgress progress = run.progress();
         boolean isCanceled = progress.phase() == SagaPhase.RUNNING
                 && run.saga().isFailing()
                 && !progress.isUnclear()
                 && !call.isResumed();
-        if (permit != null
+        return run.idempotencyKey().equals(call.target().idempotencyKey())
+                && progress.awaited() == AwaitedInput.CALL
+                && findPendingResult(run) == null
                 && !isCanceled
-                && !context.calls().isDraining()
-                && !context.calls().hasAttempt(run.idempotencyKey())) {
-            context.calls().startWithPermit(call, permit);
-            return new Effect.Done();
-        }
-        run.postpone(call, decision.sleep(), context.nowMillis());
-        return transition.toWrite().thenDone();
+                && !context.calls().isDraining();
     }
 
     /** Returns the result of a run's current step if it has arrived on this node but has not been stored yet. */
