@@ -3,9 +3,11 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus.Phase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -82,6 +84,19 @@ class RateLimitNodesTest {
         }
     }
 
+    final class Upload extends Workflow<Upload, Plan> {
+        Upload() {
+            step(
+                            "upload",
+                            plan -> callBlocking(key -> {
+                                calls.add(plan.order());
+                                rendering.await();
+                                return "uploaded";
+                            }))
+                    .limit(RateLimit.perSecond("storage", 10));
+        }
+    }
+
     final class Invoice extends Workflow<Invoice, Plan> {
         Invoice() {
             step(
@@ -107,6 +122,27 @@ class RateLimitNodesTest {
             node.entity(Invoice.class, "small").tell(Invoice.start(new Plan("small")));
 
             await().atMost(Duration.ofSeconds(30)).until(() -> calls.contains("send"));
+        } finally {
+            rendering.countDown();
+        }
+    }
+
+    @Test
+    void a_limited_call_that_never_got_a_thread_can_still_be_canceled() {
+        try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
+                .entity(Upload.class, Upload::new)
+                .start()) {
+            node.entity(Upload.class, "hung").tell(Upload.start(new Plan("hung")));
+            await().atMost(TIMEOUT).until(() -> calls.contains("hung"));
+            EntityRef<Upload> queued = node.entity(Upload.class, "queued");
+            queued.await(Upload.start(new Plan("queued")));
+            await().atMost(TIMEOUT).until(() -> queued.await(Upload.status()).phase() == Phase.WAITING);
+
+            queued.await(Upload.undo("canceled"));
+
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> queued.await(Upload.status()).phase() == Phase.UNDONE);
+            assertThat(calls).containsExactly("hung");
         } finally {
             rendering.countDown();
         }

@@ -2,8 +2,10 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.threads.Platform;
@@ -33,7 +35,12 @@ public final class RateLimitSetup {
         List<EntityType<?>> types = new ArrayList<>(hosted);
         if (hosted.stream().noneMatch(type -> type.type() == RateLimiter.class)
                 && hosted.stream().anyMatch(RateLimitSetup::declaresLimit)) {
-            types.add(EntityType.of(RateLimiter.class, RateLimiter::new));
+            // Only an active limiter counts quiet time. A reminder would make a release without the type refuse to
+            // start.
+            types.add(new EntityType<>(
+                    RateLimiter.class,
+                    RateLimiter::new,
+                    EntitySettings.defaults().withRemember(Remember.ENTITIES)));
         }
         return types;
     }

@@ -42,6 +42,11 @@ public final class Permit {
         return true;
     }
 
+    /** Runs a task soon after the permit has expired, whether or not it has been used. */
+    public void whenExpired(Runnable task) {
+        limits.runAfter(Duration.ofNanos(Math.max(0, deadlineNanos - limits.nanoTime())), task);
+    }
+
     /** Reports the call once it has had time to reach its service, unless it ends earlier. */
     public void onCallStarted() {
         if (!isReported.get()) {

@@ -61,7 +61,7 @@ final class PermitQueue {
     /** The time between two checkpoints is the owner's age, within these bounds, so a short-lived owner has some too. */
     private static final long MIN_CHECKPOINT_NANOS = Duration.ofSeconds(10).toNanos();
 
-    static final long MAX_CHECKPOINT_NANOS = Duration.ofMinutes(10).toNanos();
+    private static final long MAX_CHECKPOINT_NANOS = Duration.ofMinutes(10).toNanos();
 
     private static final Comparator<Entry> OLDEST_FIRST =
             Comparator.<Entry>comparingLong(entry -> entry.sinceMillis).thenComparingLong(entry -> entry.number);

@@ -2,7 +2,6 @@ package dev.muster.sharding.limit;
 
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
-import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
@@ -26,11 +25,6 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     public static final String TYPE_NAME = "muster-rate-limit";
 
     private static final String TIMER = "advance";
-
-    /** Activates the entity on a new owner that gets no request, because only an active one counts quiet time. */
-    private static final String REMINDER = "resume";
-
-    private static final Duration REMINDER_DELAY = Duration.ofNanos(2 * PermitQueue.MAX_CHECKPOINT_NANOS);
 
     /** The requests that the queue holds, by the key of their call. */
     private final Map<String, Waiting<Answer>> heldRequests = new HashMap<>();
@@ -163,11 +157,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             return done();
         }
         advanceSoon();
-        List<StoredRate> rates = queue.rates();
-        Persisted<State> write = save(new State(rates, state().pausedUntilMillis(), state().pauseMillis()));
-        return (rates.isEmpty()
-                        ? write.cancelReminder(REMINDER)
-                        : write.remind(REMINDER, REMINDER_DELAY, new Advance()))
+        return save(new State(queue.rates(), state().pausedUntilMillis(), state().pauseMillis()))
                 .thenDone();
     }
 

@@ -50,6 +50,7 @@ public final class ServiceCallAttempt {
     private volatile Runnable interrupt = () -> {};
     private volatile boolean hadNoEffect;
     private volatile boolean hasMissedPermit;
+    private boolean hasStarted;
     private volatile Duration requestedDelay = Duration.ZERO;
 
     /**
@@ -96,9 +97,23 @@ public final class ServiceCallAttempt {
         onStarted();
     }
 
-    private boolean mayStart() {
-        hasMissedPermit = permit != null && !permit.tryUse();
-        return !hasMissedPermit;
+    private synchronized boolean mayStart() {
+        hasMissedPermit = hasMissedPermit || (permit != null && !permit.tryUse());
+        hasStarted = !hasMissedPermit;
+        return hasStarted;
+    }
+
+    /** A call that is still waiting for a thread would otherwise time out as if it had been made. */
+    private void withdrawIfQueued(Permit expired) {
+        synchronized (this) {
+            if (hasStarted || hasMissedPermit) {
+                return;
+            }
+            hasMissedPermit = true;
+        }
+        expired.giveBack();
+        reportMissedPermit();
+        interrupt.run();
     }
 
     private void onStarted() {
@@ -139,6 +154,10 @@ public final class ServiceCallAttempt {
                         onServiceResponded(value, failure);
                     }
                 });
+        Permit granted = permit;
+        if (granted != null) {
+            granted.whenExpired(() -> withdrawIfQueued(granted));
+        }
     }
 
     /**

@@ -37,6 +37,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.watch.EventHistory;
 import dev.muster.sharding.limit.RateLimitStats;
+import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
@@ -112,6 +113,9 @@ public final class NodeEntities {
                 new RateLimitSetup.References() {
                     @Override
                     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
+                        if (type == RateLimiter.class && node.isLeavingLast(RateLimiter.TYPE_NAME)) {
+                            throw new IllegalStateException("the last node that hosts rate limits is stopping");
+                        }
                         return ShardedRef.forExternalCaller(requireRegion(regions, type), id);
                     }
                 },

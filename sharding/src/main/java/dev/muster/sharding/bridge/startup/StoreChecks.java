@@ -9,7 +9,6 @@ import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.limit.RateLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -290,7 +289,6 @@ public final class StoreChecks {
     private Set<String> findMissingTypes(SettingsRecord record) {
         Set<String> dropped = new TreeSet<>(contractBeforeJoin.types().keySet());
         dropped.removeAll(storedTypes.keySet());
-        dropped.remove(RateLimiter.TYPE_NAME); // Its only pending work is its own bookkeeping.
         config.getStringList(RETIRED_TYPES).forEach(dropped::remove);
         dropped.removeIf(
                 type -> !record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName));

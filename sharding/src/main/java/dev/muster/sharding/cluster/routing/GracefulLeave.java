@@ -106,6 +106,11 @@ final class GracefulLeave {
                                 .anyMatch(host -> !otherLeavers.contains(ShardingNode.idOf(host.uniqueAddress()))));
     }
 
+    /** Returns whether this node is leaving, and no other can take over its shards of a type. */
+    boolean isLeavingLast(String typeName) {
+        return isLeaving && !hasNextOwner(typeName);
+    }
+
     private CompletionStage<Done> announce() {
         isLeaving = true;
         long undeliveredBefore = countUndelivered();

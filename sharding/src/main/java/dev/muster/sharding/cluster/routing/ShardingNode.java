@@ -549,6 +549,11 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         gracefulLeave.onMemberRemoved(node);
     }
 
+    /** Returns whether a message to a type would only be buffered, and delay this node's shutdown. */
+    public boolean isLeavingLast(String typeName) {
+        return gracefulLeave().isLeavingLast(typeName);
+    }
+
     GracefulLeave gracefulLeave() {
         return gracefulLeave;
     }
