@@ -258,6 +258,7 @@ class CrdtsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_large_set_replicates_within_the_frame_limit_and_closing_a_node_ends_its_sessions() {
         SetHandle<String> large = a.crdts.sets().get("large", Element.strings());
         for (int i = 0; i < 20; i++) {

@@ -36,6 +36,7 @@ class ChangedStateTest {
     }
 
     @Test
+    @Tag("slow")
     void an_entity_with_deleted_events_requires_upcastState_and_recovers_with_it() throws Exception {
         fill(PATIENT.withKeptEvents(3));
 

@@ -42,6 +42,7 @@ class DurableKeysTest {
     }
 
     @Test
+    @Tag("slow")
     void only_durable_keys_survive_a_cluster_restart() {
         try (Node first = shop().start();
                 Node second = shop().seeds(first.self().node().address()).start()) {

@@ -84,6 +84,7 @@ class EntityEventsTest {
     }
 
     @Test
+    @Tag("slow")
     void stored_replies_survive_a_cluster_restart_and_are_not_read_as_events() throws Exception {
         try (Node node = Node.named("demo")
                 .data(data)

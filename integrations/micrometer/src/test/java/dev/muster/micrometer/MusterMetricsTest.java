@@ -49,6 +49,7 @@ class MusterMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void entity_operations_have_histograms_by_type_request_and_result() {
         EntityRef<Purse> purse = node.entity(Purse.class, "secret-id");
 

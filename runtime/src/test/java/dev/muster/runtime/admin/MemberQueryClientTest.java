@@ -66,6 +66,7 @@ class MemberQueryClientTest {
     }
 
     @Test
+    @Tag("slow")
     void a_query_completes_even_if_the_querying_node_stops_before_the_reply() {
         MemberQueryClient queryClient = member(AdminRoutes.ROLE, question -> List.of());
         kit.system()

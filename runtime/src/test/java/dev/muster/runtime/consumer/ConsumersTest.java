@@ -53,6 +53,7 @@ class ConsumersTest {
     private final AtomicBoolean isBroken = new AtomicBoolean();
 
     @Test
+    @Tag("slow")
     void messages_to_entities_take_effect_once_across_a_node_restart() throws Exception {
         try (Node node = start(bills())) {
             for (int order = 0; order < 30; order++) {

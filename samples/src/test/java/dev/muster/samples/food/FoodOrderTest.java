@@ -75,6 +75,7 @@ class FoodOrderTest {
     }
 
     @Test
+    @Tag("slow")
     void the_card_is_refunded_when_no_courier_accepts() {
         try (ApplicationKit app = ApplicationKit.of(shop(payments), 1)) {
             app.entity(FoodOrder.class, "17").await(FoodOrder.start(BY_CARD));

@@ -41,6 +41,7 @@ class TicketShopTest {
     }
 
     @Test
+    @Tag("slow")
     void a_route_returns_a_page_of_orders_as_json_and_refuses_a_bad_token(@TempDir Path data) throws Exception {
         try (Node node = TicketShop.nodeBuilder()
                 .data(data)
