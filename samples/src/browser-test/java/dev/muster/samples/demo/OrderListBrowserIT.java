@@ -45,7 +45,8 @@ class OrderListBrowserIT {
             }
             assertThat(list.locator("#orders .waiting")).hasCount(10);
             list.locator("#stage").selectOption("WORKING");
-            assertThat(list.locator("#empty")).isVisible();
+            // Too few orders are still on their way to the queue to push the buyer's off the first page.
+            assertThat(list.locator("#orders tr")).not().hasCount(10);
             list.locator("#stage").selectOption("WAITING");
             buyer.getByText("Check out").click();
 

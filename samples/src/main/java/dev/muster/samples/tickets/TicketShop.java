@@ -9,6 +9,7 @@ import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -136,10 +137,17 @@ public final class TicketShop {
         routes.get("/orders/{id}", request -> askAndRespond(order(node, request), Order.status()));
         routes.post("/orders/{id}/checkout", request -> {
             WebResponse checkOutResponse = askAndRespond(order(node, request), new Order.CheckOut());
-            return checkOutResponse.status() == 200
-                    ? askAndRespond(order(node, request), Order.end())
-                    : checkOutResponse;
+            return checkOutResponse.status() == 200 ? awaitEnd(order(node, request)) : checkOutResponse;
         });
+    }
+
+    /** In a rush, an order can wait for the payment provider for longer than a request should. */
+    private static WebResponse awaitEnd(EntityRef<Order> order) {
+        try {
+            return askAndRespond(order, Order.end());
+        } catch (AskTimeout stillRunning) {
+            return WebResponse.of(202, "text/plain; charset=utf-8", "The order is being processed.\n");
+        }
     }
 
     /** Returns the orders that a request selects, with the latest change first. */
