@@ -269,6 +269,12 @@ public final class GeneratedViews implements GeneratedScenario {
                     history.since(isIncluded ? startStep : declaredAt.get(release), kind, id).stream()
                             .map(state -> state.flatMap(known -> known.rowIn(release)))
                             .toList();
+            if (found.isEmpty()
+                    && !isIncluded
+                    && page.failedEntities() > 0
+                    && hasPoisonSince(declaredAt.get(release), kind, id)) {
+                continue; // An entity whose function throws has no row.
+            }
             assertThat(allowed)
                     .as(
                             isIncluded
