@@ -77,7 +77,8 @@ final class DeclaredViews {
     }
 
     /**
-     * Returns the tables, and restarts the workers whose tables were retired, dropped or set back by a restore, which an idle worker does not notice.
+     * Returns the stored tables. Restarts each worker whose table was retired, dropped or restored to an earlier step,
+     * because an idle worker does not notice that by itself.
      */
     synchronized CompletableFuture<List<ViewStore.Table>> listTablesAndReplaceLost(ViewStore store) {
         Map<LocalView<?>, ViewStore.Table> filled = new HashMap<>();

@@ -38,7 +38,7 @@ final class RowLoader<R> {
     private final CommittedStates states;
     private final Executor threads;
 
-    /** The bytes for the kept states, and as many again for those that are being loaded. */
+    /** This view's heap budget in bytes. It applies separately to cached states and to running loads. */
     private final long heapShare;
 
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
@@ -50,7 +50,7 @@ final class RowLoader<R> {
     private final Map<String, Integer> abandonedCalls = new HashMap<>();
     private long cachedBytes;
 
-    /** The largest recent state, which fades with each read; 0 before the first. */
+    /** A decaying maximum of the heap that one load needs, in bytes; 0 before the first load. */
     private long recentStateBytes;
 
     /**
