@@ -180,6 +180,55 @@ public abstract class StoreReaderContract {
     }
 
     @Test
+    void a_replay_to_the_end_returns_the_highest_number_even_if_no_event_has_it() {
+        append(id("a"), 3);
+        append(id("deleted"), 3).deleteTo(3).join();
+        append(id("erased"), 3).deleteTo(SPAN).join();
+
+        assertThat(replayToEnd(id("a"), 2)).containsExactly("e2", "e3", 3L);
+        assertThat(replayToEnd(id("a"), 4)).containsExactly(3L);
+        assertThat(replayToEnd(id("deleted"), 1)).containsExactly(3L);
+        assertThat(replayToEnd(id("erased"), 4)).containsExactly(SPAN);
+        assertThat(replayToEnd(id("unknown"), 1)).containsExactly(0L);
+    }
+
+    @Test
+    void a_replay_to_the_end_leaves_out_what_is_stored_while_it_runs() {
+        EntityJournal journal = fence(id("a"));
+        for (int first = 1; first <= 1200; first += 100) {
+            journal.append(events(id("a"), first, 100)).join();
+        }
+        List<Long> replayed = new ArrayList<>();
+
+        long highest = read(reader -> reader.replayToEnd(id("a"), 1, event -> {
+            replayed.add(event.sequenceNr());
+            if (event.sequenceNr() == 1) {
+                journal.append(events(id("a"), 1201, 1)).join();
+            }
+        }));
+
+        assertThat(highest).isEqualTo(1200);
+        assertThat(replayed).isEqualTo(LongStream.rangeClosed(1, 1200).boxed().toList());
+    }
+
+    @Test
+    void concurrent_replays_to_the_end_get_their_own_numbers() {
+        List<Long> counts = LongStream.rangeClosed(1, 16).boxed().toList();
+        counts.forEach(count -> append(id("e" + count), count.intValue()));
+
+        List<CompletableFuture<List<Object>>> replays = counts.stream()
+                .map(count -> CompletableFuture.supplyAsync(
+                        () -> replayToEnd(id("e" + count), count), task -> new Thread(task).start()))
+                .toList();
+
+        assertThat(replays)
+                .map(CompletableFuture::join)
+                .isEqualTo(counts.stream()
+                        .map(count -> List.<Object>of("e" + count, count))
+                        .toList());
+    }
+
+    @Test
     void reading_takes_no_fence() {
         EntityJournal journal = append(id("a"), 1);
         StateFence fence = store.states().acquireFence(id("a")).join().fence();
@@ -434,6 +483,15 @@ public abstract class StoreReaderContract {
             List<Object> payloads = new ArrayList<>();
             reader.replay(persistenceId, from, to, event -> payloads.add(event.payload()));
             return payloads;
+        });
+    }
+
+    /** Returns the payloads, followed by the highest sequence number. */
+    private List<Object> replayToEnd(String persistenceId, long from) {
+        return read(reader -> {
+            List<Object> results = new ArrayList<>();
+            results.add(reader.replayToEnd(persistenceId, from, event -> results.add(event.payload())));
+            return results;
         });
     }
 

@@ -92,6 +92,11 @@ final class PostgresqlStoreReader extends StoreReader {
     }
 
     @Override
+    public long replayToEnd(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        return await(new EventReplay(context, persistenceId, false, withDeadline(consumer)).runToEnd(fromSequenceNr));
+    }
+
+    @Override
     public EventOffset offsetAt(Instant time) {
         numberCommittedEvents(List.of());
         return await(context.database()

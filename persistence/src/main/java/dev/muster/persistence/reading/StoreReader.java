@@ -170,6 +170,15 @@ public abstract class StoreReader implements AutoCloseable {
     public abstract void replay(
             String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer);
 
+    /** Replays up to the highest sequence number at the start of the call, and returns that number. */
+    public long replayToEnd(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+        long highest = readHighestSequenceNr(persistenceId);
+        if (fromSequenceNr <= highest) {
+            replay(persistenceId, fromSequenceNr, highest, consumer);
+        }
+        return highest;
+    }
+
     /** Returns the offset that precedes the events stored since approximately {@code time}. */
     public abstract EventOffset offsetAt(Instant time);
 

@@ -60,14 +60,25 @@ class PostgresqlPageAccessTest {
         measure();
         Map<String, Long> before = measure();
 
-        client.run("""
-                INSERT INTO muster.entity (epoch, owner, slice, id)
-                SELECT 1, 1, 1, ('A|0' || n)::bytea FROM generate_series(1, 20000) n;
-                INSERT INTO muster.event SELECT key, 1, true, 'x' FROM muster.entity WHERE owner = 1;
-                INSERT INTO muster.snapshot SELECT id, 1, 1, 'x' FROM muster.entity WHERE owner = 1;
-                INSERT INTO muster.state (epoch, owner, id) SELECT 1, 1, id FROM muster.entity WHERE owner = 1""");
+        addManyEntities();
 
         assertNoGrowth(before);
+    }
+
+    @Test
+    void a_replay_to_the_end_that_was_planned_on_a_small_table_serves_a_large_one() {
+        measure();
+        client.run("VACUUM ANALYZE");
+        client.run("SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off");
+        client.run("PREPARE replay AS "
+                + EventReplay.SELECT_OPEN_PAGES.replace("?", "%s").formatted("$1", "$2", "$3", "$4", "$5"));
+        String replay = "EXECUTE replay('{A|1}', '{1}', '{9}', '{9}', 999)";
+        client.run(replay);
+        long before = client.pagesOf(replay);
+
+        addManyEntities();
+
+        assertThat(client.pagesOf(replay)).isLessThan(before + TOLERANCE);
     }
 
     @Test
@@ -95,6 +106,15 @@ class PostgresqlPageAccessTest {
             assertThat(client.value("SELECT last_nr, revision FROM muster.entity, muster.state"))
                     .isEqualTo((nextNr - 1) + " " + (nextNr - 1));
         }
+    }
+
+    private void addManyEntities() {
+        client.run("""
+                INSERT INTO muster.entity (epoch, owner, slice, id)
+                SELECT 1, 1, 1, ('A|0' || n)::bytea FROM generate_series(1, 20000) n;
+                INSERT INTO muster.event SELECT key, 1, true, 'x' FROM muster.entity WHERE owner = 1;
+                INSERT INTO muster.snapshot SELECT id, 1, 1, 'x' FROM muster.entity WHERE owner = 1;
+                INSERT INTO muster.state (epoch, owner, id) SELECT 1, 1, id FROM muster.entity WHERE owner = 1""");
     }
 
     /** Takes the better of two rounds, because a write that fills a page checks the unique indexes. */

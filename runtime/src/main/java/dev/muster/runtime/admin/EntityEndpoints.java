@@ -121,12 +121,8 @@ final class EntityEndpoints {
     private Optional<EventSourcedView> readEventSourcedState(StoreReader store, String name, String id, int count) {
         StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
         String persistenceId = type.persistenceIdOf(id);
-        StoredEntityInspector.RebuiltState rebuiltState =
-                type.rebuildState(id, store::readNewestSnapshot, (from, into) -> {
-                    long highest = store.readHighestSequenceNr(persistenceId);
-                    store.replay(persistenceId, from, highest, into);
-                    return highest;
-                });
+        StoredEntityInspector.RebuiltState rebuiltState = type.rebuildState(
+                id, store::readNewestSnapshot, (from, into) -> store.replayToEnd(persistenceId, from, into));
         if (rebuiltState.isEmpty()) {
             return Optional.empty();
         }

@@ -46,13 +46,7 @@ public final class StoreReaders {
                     lastRead.set(record);
                     return record.map(StoreReader.StoredState::value);
                 },
-                logId -> (fromSequenceNr, consumer) -> {
-                    long highest = reader.readHighestSequenceNr(logId);
-                    if (highest >= fromSequenceNr) {
-                        reader.replay(logId, fromSequenceNr, highest, consumer);
-                    }
-                    return highest;
-                });
+                logId -> (fromSequenceNr, consumer) -> reader.replayToEnd(logId, fromSequenceNr, consumer));
         return current.flatMap(value -> Objects.requireNonNull(lastRead.get())
                 .map(record -> new StoreReader.StoredState(record.revision(), record.storedAt(), value)));
     }

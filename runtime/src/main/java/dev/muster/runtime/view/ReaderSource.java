@@ -7,8 +7,10 @@ import dev.muster.sharding.bridge.StoredSizes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongBiFunction;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
@@ -33,21 +35,32 @@ record ReaderSource(DatabaseStore store) implements CommittedStates.Source {
 
     @Override
     public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
-        long highest = read(reader -> reader.readHighestSequenceNr(persistenceId));
-        for (long next = fromSequenceNr; next <= highest; ) {
-            Page page = new Page();
-            try (StoreReader reader = store.openReader()) {
-                reader.replay(persistenceId, next, highest, page);
-            } catch (RuntimeException failed) {
-                if (!page.isFull()) {
-                    throw failed;
-                }
-            }
-            List<PersistentRepr> events = page.events();
-            events.forEach(consumer);
-            next = page.isFull() ? events.get(events.size() - 1).sequenceNr() + 1 : Long.MAX_VALUE;
+        Page page = new Page();
+        OptionalLong end = fill(page, (reader, into) -> reader.replayToEnd(persistenceId, fromSequenceNr, into));
+        long highest = end.orElseGet(() -> read(reader -> reader.readHighestSequenceNr(persistenceId)));
+        page.events().forEach(consumer);
+        while (end.isEmpty()) {
+            long next = page.lastSequenceNr() + 1;
+            page = new Page();
+            end = fill(page, (reader, into) -> {
+                reader.replay(persistenceId, next, highest, into);
+                return highest;
+            });
+            page.events().forEach(consumer);
         }
         return highest;
+    }
+
+    /** Returns the result of a replay, or empty if it has ended early because the page is full. */
+    private OptionalLong fill(Page page, ToLongBiFunction<StoreReader, Page> replay) {
+        try {
+            return OptionalLong.of(read(reader -> replay.applyAsLong(reader, page)));
+        } catch (RuntimeException failed) {
+            if (page.isFull()) {
+                return OptionalLong.empty();
+            }
+            throw failed;
+        }
     }
 
     private <T> T read(Function<StoreReader, T> query) {
@@ -74,6 +87,10 @@ record ReaderSource(DatabaseStore store) implements CommittedStates.Source {
 
         synchronized boolean isFull() {
             return isFull;
+        }
+
+        synchronized long lastSequenceNr() {
+            return events.get(events.size() - 1).sequenceNr();
         }
 
         synchronized List<PersistentRepr> events() {

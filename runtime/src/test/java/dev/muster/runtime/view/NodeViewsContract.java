@@ -271,6 +271,26 @@ abstract class NodeViewsContract {
         }
     }
 
+    @Test
+    void a_history_of_several_megabytes_is_replayed_in_pages() {
+        View<Integer> lengths = View.ofEvents(
+                "lengths",
+                Diary.class,
+                Integer.class,
+                (id, text) -> Optional.of(text.value().length()));
+        try (Node node = builder().entity(Diary.class, Diary::new).start()) {
+            IntStream.rangeClosed(1, 30)
+                    .forEach(n -> node.entity(Diary.class, "long").await(new Diary.Write("x".repeat(100_000 + n))));
+        }
+
+        try (Node node = builder().entity(Diary.class, Diary::new).view(lengths).start()) {
+            await().atMost(PATIENCE)
+                    .until(() -> get(node.view(lengths).status()).isReady());
+
+            assertThat(get(node.view(lengths).page(5)).values()).containsExactly(100_030);
+        }
+    }
+
     private static List<Long> pricesOnAllPages(ViewQuery<Lot.State> query) {
         List<Long> prices = new ArrayList<>();
         for (Optional<String> token = Optional.of(""); token.isPresent(); ) {

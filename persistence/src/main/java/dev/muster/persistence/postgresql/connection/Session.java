@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary. A pooler may
- * sit in between, so only a direct connection leaves state in the server's session: the named statements of its writes.
+ * sit in between, so only a direct connection leaves state in the server's session: the named statements of its writes and views.
  * SQL is written for the schema {@code muster}.
  */
 public final class Session {
@@ -48,6 +48,11 @@ public final class Session {
     /** Like {@link #query}, for a frequent call of a function. Uses a named statement if the connection allows it. */
     void queryNamed(String sql, List<?> arguments, RowHandler handler) throws SQLException {
         transaction.commitWrite(sql, arguments, () -> {}, handler);
+    }
+
+    /** Like {@link #queryNamed}, for a query that must follow an index even if it was planned for a small table. */
+    public void queryByIndex(String sql, List<?> arguments, RowHandler handler) throws SQLException {
+        queryNamed("SET LOCAL enable_seqscan = off;" + Transaction.MARKER + sql, arguments, handler);
     }
 
     /** Like {@link #query}, but returns the rows. */
