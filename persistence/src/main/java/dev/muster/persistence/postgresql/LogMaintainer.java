@@ -9,7 +9,9 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the event log up to date, and wakes this node's readers when it has grown. Thread safe.
  *
  * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its
- * readers: soon after its own commits, every 100 ms while readers wait and events are being stored (see
+ * readers: soon after its own commits to a type that they wait for, every 100 ms while readers wait and events are being stored (see
  * {@link CommitNotices}), and otherwise once a second. Each poll also checks that the server has not lost this node's
  * writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails behind a pooler.
  */
@@ -61,10 +63,13 @@ final class LogMaintainer {
     private final LogStallDetector stalls;
     private final ClosePolling closePolling = new ClosePolling(System::nanoTime);
     private final List<Waiter> waiters = new ArrayList<>();
+
+    /** The logs that may have grown since the last poll began. A reader that waits for one makes the next poll urgent. */
+    private final Set<String> grownLogs = ConcurrentHashMap.newKeySet();
+
     private final AtomicLong sweepCredit = new AtomicLong();
     private final AtomicBoolean isSweeping = new AtomicBoolean();
     private Map<String, Long> lastPositions = Map.of();
-    private volatile boolean isPollUrgent;
     private boolean isPolling;
     private long lastPollNanos = System.nanoTime();
 
@@ -93,7 +98,7 @@ final class LogMaintainer {
      */
     synchronized CompletableFuture<Long> whenBeyond(String entityType, long position) {
         if (lastPositions.getOrDefault(entityType, Long.MAX_VALUE) > position) {
-            isPollUrgent = true;
+            grownLogs.add(entityType);
         }
         Waiter waiter = new Waiter(entityType, position, System.nanoTime(), new CompletableFuture<>());
         waiters.add(waiter);
@@ -112,13 +117,19 @@ final class LogMaintainer {
         schedulePoll();
     }
 
-    void onEventsCommitted() {
+    void onEventsCommitted(String entityType) {
+        onCommitted(entityType);
+    }
+
+    void onStateCommitted(String entityType) {
+        onCommitted(entityType + STATES_SUFFIX);
+    }
+
+    private void onCommitted(String log) {
         notices.onCommitted();
-        if (!isPollUrgent) {
-            synchronized (this) {
-                isPollUrgent = true;
-                schedulePoll();
-            }
+        if (!grownLogs.contains(log)) {
+            grownLogs.add(log);
+            schedulePoll();
         }
     }
 
@@ -157,7 +168,8 @@ final class LogMaintainer {
     }
 
     private synchronized void schedulePoll() {
-        Duration whileWaiting = isPollUrgent ? MIN_POLL_INTERVAL : closePolling.shorten(notices.pollInterval());
+        boolean isUrgent = waiters.stream().anyMatch(waiter -> grownLogs.contains(waiter.entityType()));
+        Duration whileWaiting = isUrgent ? MIN_POLL_INTERVAL : closePolling.shorten(notices.pollInterval());
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 
@@ -177,7 +189,7 @@ final class LogMaintainer {
             }
             nextPollNanos = null;
             isPolling = true;
-            isPollUrgent = false;
+            grownLogs.clear();
             types = waiters.stream().map(Waiter::entityType).distinct().toList();
         }
         CompletableFuture<?> unused = advance(types).whenComplete((progress, failure) -> {

@@ -36,7 +36,7 @@ final class PostgresqlChangeLog implements ChangeLog {
         this.context = context;
         this.database = context.database();
         this.followedStates = new FollowedStateTypes(
-                () -> context.database().reads().run(StateLog::listRegisteredTypes), context.log()::onEventsCommitted);
+                () -> context.database().reads().run(StateLog::listRegisteredTypes), context.log()::onStateCommitted);
     }
 
     FollowedStateTypes followedStates() {

@@ -63,7 +63,7 @@ final class PostgresqlEntityJournal implements EntityJournal {
                     .submit(AppendEvents.INSTANCE, write)
                     .thenRun(() -> {
                         adopt(held.withLastNr(write.lastSequenceNr()));
-                        context.log().onEventsCommitted();
+                        context.log().onEventsCommitted(entityType());
                     });
         });
     }
@@ -84,7 +84,7 @@ final class PostgresqlEntityJournal implements EntityJournal {
                     adopt(held.withLastNr(toSequenceNr));
                     context.log().onEventsDeleted(first.removedRows());
                     if (isErasure) {
-                        context.log().onEventsCommitted();
+                        context.log().onEventsCommitted(entityType());
                     }
                     CompletableFuture<?> snapshots = isErasure && !first.coversSnapshots()
                             ? erasures.removeSnapshots(persistenceId, toSequenceNr)
@@ -93,6 +93,10 @@ final class PostgresqlEntityJournal implements EntityJournal {
                             ? CompletableFuture.completedFuture(true)
                             : erasures.removeMarkedEntries(persistenceId, held.key()));
                 });
+    }
+
+    private String entityType() {
+        return persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
     }
 
     private CompletableFuture<JournalFence> heldFence() {

@@ -52,7 +52,7 @@ final class SqliteChangeLog implements ChangeLog {
                 System::nanoTime,
                 (delay, task) -> threads.delayed(delay).execute(task));
         this.followedStates = new FollowedStateTypes(
-                () -> file.read(db -> ChangeTable.listTypes(db, IdSource.STATES)), notices::onCommitted);
+                () -> file.read(db -> ChangeTable.listTypes(db, IdSource.STATES)), type -> notices.onCommitted());
     }
 
     FollowedStateTypes followedStates() {

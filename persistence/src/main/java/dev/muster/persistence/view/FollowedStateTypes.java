@@ -3,6 +3,7 @@ package dev.muster.persistence.view;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -13,18 +14,18 @@ public final class FollowedStateTypes {
     private static final Duration MAX_AGE = Duration.ofSeconds(10);
 
     private final ExpiringValue<Set<String>> types;
-    private final Runnable onLogged;
+    private final Consumer<String> onLogged;
 
-    public FollowedStateTypes(Supplier<CompletableFuture<Set<String>>> readTypes, Runnable onLogged) {
+    public FollowedStateTypes(Supplier<CompletableFuture<Set<String>>> readTypes, Consumer<String> onLogged) {
         this.types = new ExpiringValue<>(MAX_AGE, System::nanoTime, readTypes);
         this.onLogged = onLogged;
     }
 
     public void onStateCommitted(String persistenceId) {
         CompletableFuture<?> unused = types.get().thenAccept(followed -> {
-            if (!followed.isEmpty()
-                    && followed.contains(persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|'))))) {
-                onLogged.run();
+            String type = persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
+            if (followed.contains(type)) {
+                onLogged.accept(type);
             }
         });
     }
