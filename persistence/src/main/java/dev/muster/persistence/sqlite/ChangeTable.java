@@ -1,5 +1,7 @@
 package dev.muster.persistence.sqlite;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
@@ -10,8 +12,12 @@ import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The SQL operations on the {@code change} table, which has the last change of each entity of a followed type. Triggers
@@ -66,16 +72,25 @@ public final class ChangeTable {
                     JOURNAL_VALUES));
 
     private record Trigger(String name, IdSource source, String event, String condition, String values) {
-        String definition() {
+        /** The ranges of ids repeat the table of types, because a lookup there would slow down all other types. */
+        String definition(SortedSet<String> types) {
+            String ranges = types.stream()
+                    .map(type -> "NEW.persistence_id >= " + toLiteral(type + '|') + " AND NEW.persistence_id < "
+                            + toLiteral(type + (char) ('|' + 1)))
+                    .collect(Collectors.joining(" OR "));
             String registration = "(SELECT id FROM followed_type WHERE is_state = "
                     + (source == IdSource.STATES ? 1 : 0)
                     + " AND entity_type = substr(NEW.persistence_id, 1, instr(NEW.persistence_id, '|') - 1))";
             // The functions for text stop at a NUL character, which an entity id may contain.
             String entityId = "CAST(substr(CAST(NEW.persistence_id AS BLOB),"
                     + " instr(CAST(NEW.persistence_id AS BLOB), x'7c') + 1) AS TEXT)";
-            return "CREATE TRIGGER IF NOT EXISTS " + name + " AFTER " + event + " WHEN " + condition + " AND "
+            return "CREATE TRIGGER " + name + " AFTER " + event + " WHEN (" + ranges + ") AND " + condition + " AND "
                     + registration + " IS NOT NULL BEGIN "
                     + RECORD.formatted(registration + ", " + entityId + ", " + values) + "; END";
+        }
+
+        private static String toLiteral(String text) {
+            return "CAST(x'" + HexFormat.of().formatHex(text.getBytes(UTF_8)) + "' AS TEXT)";
         }
     }
 
@@ -87,16 +102,26 @@ public final class ChangeTable {
     /** Starts to record the changes of a type, unless that has happened, and returns the id of its registration. */
     static long register(JournalConnection db, String entityType, IdSource source) throws SQLException {
         db.executeAll(CREATE_TABLES);
-        for (Trigger trigger : TRIGGERS) {
-            if (trigger.source() == source) {
-                db.execute(trigger.definition());
-            }
-        }
         db.update(
                 "INSERT INTO followed_type VALUES (1 + abs(random() % 999999999999999999), ?, ?)"
                         + " ON CONFLICT (is_state, entity_type) DO NOTHING",
                 source == IdSource.STATES, entityType);
+        updateTriggers(db);
         return findRegistration(db, entityType, source);
+    }
+
+    /** Leaves a correct trigger alone, because a new schema makes every connection compile its statements again. */
+    private static void updateTriggers(JournalConnection db) throws SQLException {
+        for (Trigger trigger : TRIGGERS) {
+            SortedSet<String> types = new TreeSet<>(listTypes(db, trigger.source()));
+            String definition = trigger.definition(types);
+            if (db.queryLong("SELECT count(*) FROM sqlite_master WHERE sql = ?", definition) == 0) {
+                db.execute("DROP TRIGGER IF EXISTS " + trigger.name());
+                if (!types.isEmpty()) {
+                    db.execute(definition);
+                }
+            }
+        }
     }
 
     /** Returns the id of a type's registration, or 0 if it has none. */
@@ -132,13 +157,8 @@ public final class ChangeTable {
                     db.update(RECORD.formatted("0, '', 0, 0, 0"));
                 }
             }
-            boolean isUnused = listTypes(db, source).isEmpty();
-            for (Trigger trigger : TRIGGERS) {
-                if (isUnused && trigger.source() == source) {
-                    db.execute("DROP TRIGGER IF EXISTS " + trigger.name());
-                }
-            }
         }
+        updateTriggers(db);
     }
 
     /** Deletes some rows of a registration that has ended, and returns whether there were any. */

@@ -75,6 +75,32 @@ class SqliteChangeLogTest extends ChangeLogContract {
     }
 
     @Test
+    void keeps_recording_a_type_while_others_come_and_go() {
+        Follower follower = follow(IdSource.JOURNALS, begin(IdSource.JOURNALS));
+
+        await(log.begin(type + "'); --", IdSource.JOURNALS));
+        follower.awaitVersions(Map.of("a", write(IdSource.JOURNALS, id("a"))));
+        await(log.prune(Set.of(type)));
+        follower.awaitVersions(Map.of("b", write(IdSource.JOURNALS, id("b"))));
+
+        assertThat(follower.versions()).containsOnlyKeys("a", "b");
+    }
+
+    @Test
+    void changes_the_schema_only_when_the_followed_types_change() throws SQLException {
+        begin(IdSource.JOURNALS);
+        await(log.prune(Set.of(type)));
+        try (JournalConnection db = open()) {
+            long before = db.queryLong("PRAGMA schema_version");
+
+            begin(IdSource.JOURNALS);
+            await(log.prune(Set.of(type)));
+
+            assertThat(db.queryLong("PRAGMA schema_version")).isEqualTo(before);
+        }
+    }
+
+    @Test
     void rejects_an_offset_that_is_ahead_of_the_file() {
         String offset = begin(IdSource.STATES);
 
