@@ -46,7 +46,7 @@ public final class TextValueCodecs {
     private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
 
     private static final List<TextFormat<?>> FORMATS = List.of(
-            usingToString(Instant.class, Instant::parse),
+            usingToString(Instant.class, InstantParser::parse),
             usingToString(Duration.class, Duration::parse),
             usingToString(LocalDate.class, LocalDate::parse),
             usingToString(LocalDateTime.class, LocalDateTime::parse),
