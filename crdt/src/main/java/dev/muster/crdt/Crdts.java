@@ -19,6 +19,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -388,12 +388,12 @@ public final class Crdts implements Values, AutoCloseable {
         CrdtStore.requireValidDuration("timeout", timeout);
         CompletableFuture<T> promise = new CompletableFuture<>();
         actor.tell(command.apply(promise));
-        Future<?> timedOut = threads.schedule(
+        ScheduledTask timedOut = threads.schedule(
                 timeout.plusMillis(REPLY_GRACE_MILLIS),
                 timeoutExecutor,
                 () -> promise.completeExceptionally(
                         new TimeoutException("Timed out waiting for a reply from the CRDT replicator")));
-        promise.whenComplete((result, failure) -> timedOut.cancel(false));
+        promise.whenComplete((result, failure) -> timedOut.cancel());
         return promise;
     }
 

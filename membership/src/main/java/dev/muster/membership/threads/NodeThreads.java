@@ -208,21 +208,22 @@ public final class NodeThreads implements Extension, AutoCloseable {
 
     /** Returns an executor that runs each task as {@link #schedule} does. */
     public Executor delayed(Duration delay, Executor executor) {
-        return task -> {
-            Future<?> unused = schedule(delay, executor, task);
-        };
+        return task -> schedule(delay, executor, task);
     }
 
     /**
      * Runs a task on {@code executor} after a delay. If the executor rejects the task or would run it on the timer's
      * thread, the pool for timer tasks runs it.
-     *
-     * @return a handle that cancels the task unless it is already due
      */
-    public Future<?> schedule(Duration delay, Executor executor, Runnable task) {
-        CompletableFuture<@Nullable Void> alarm = timer.newAlarm(delay);
-        Future<?> unused = alarm.thenRun(() -> handOff(executor, task));
-        return alarm;
+    public ScheduledTask schedule(Duration delay, Executor executor, Runnable task) {
+        CompletableFuture<Boolean> alarm = timer.newAlarm(delay);
+        Future<?> unused = alarm.thenAccept(isDue -> {
+            if (isDue) {
+                handOff(executor, task);
+            }
+        });
+        // Most timeouts are canceled, and canceling a future would fill in three stack traces.
+        return () -> alarm.complete(false);
     }
 
     /** Runs a task with {@code interval} between the runs, even if it throws, until the returned handle is canceled. */
@@ -298,8 +299,8 @@ public final class NodeThreads implements Extension, AutoCloseable {
     private <T extends @Nullable Object> CompletableFuture<T> unlessDone(
             CompletableFuture<T> future, Duration timeout, Runnable onTimeout) {
         if (!future.isDone()) {
-            Future<?> scheduled = schedule(timeout, timerTasks, onTimeout);
-            Future<?> unused = future.whenComplete((result, failure) -> scheduled.cancel(false));
+            ScheduledTask scheduled = schedule(timeout, timerTasks, onTimeout);
+            Future<?> unused = future.whenComplete((result, failure) -> scheduled.cancel());
         }
         return future;
     }

@@ -9,7 +9,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Completes futures after a delay, on one thread that runs only while it has something to wait for.
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 final class NodeTimer {
-    private record Alarm(CompletableFuture<@Nullable Void> due, long deadlineNanos) {}
+    private record Alarm(CompletableFuture<Boolean> due, long deadlineNanos) {}
 
     private final ScheduledThreadPoolExecutor scheduler;
     private final Set<Alarm> pending = ConcurrentHashMap.newKeySet();
@@ -31,16 +30,16 @@ final class NodeTimer {
         scheduler.allowCoreThreadTimeOut(true);
     }
 
-    /** Returns a future that completes on the timer's thread. Canceling it releases the timer's reference to it. */
-    CompletableFuture<@Nullable Void> newAlarm(Duration delay) {
+    /** Returns a future that completes with true on the timer's thread. Completing it earlier releases the alarm. */
+    CompletableFuture<Boolean> newAlarm(Duration delay) {
         long delayNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(delay));
         Alarm alarm = new Alarm(new CompletableFuture<>(), System.nanoTime() + delayNanos);
         // This comes first, so that a concurrent close() either finds the alarm or causes the rejection below.
         pending.add(alarm);
         try {
             Future<?> scheduled =
-                    scheduler.schedule(() -> alarm.due().complete(null), delayNanos, TimeUnit.NANOSECONDS);
-            Future<?> unused = alarm.due().whenComplete((due, canceled) -> {
+                    scheduler.schedule(() -> alarm.due().complete(true), delayNanos, TimeUnit.NANOSECONDS);
+            Future<?> unused = alarm.due().whenComplete((isDue, failure) -> {
                 pending.remove(alarm);
                 scheduled.cancel(false);
             });
@@ -62,7 +61,7 @@ final class NodeTimer {
     private void passToJdkTimer(Alarm alarm) {
         if (pending.remove(alarm)) {
             Future<?> unused = alarm.due()
-                    .completeOnTimeout(null, alarm.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
+                    .completeOnTimeout(true, alarm.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
         }
     }
 }

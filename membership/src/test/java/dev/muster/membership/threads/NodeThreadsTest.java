@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -96,6 +98,17 @@ class NodeThreadsTest {
 
         future.complete("done");
 
+        assertThat(threads.pendingTimerCount()).isZero();
+    }
+
+    @Test
+    void a_canceled_task_does_not_run_and_releases_its_timer() {
+        List<Runnable> submitted = new ArrayList<>();
+        ScheduledTask task = threads.schedule(Duration.ofDays(1), submitted::add, () -> {});
+
+        task.cancel();
+
+        assertThat(submitted).isEmpty();
         assertThat(threads.pendingTimerCount()).isZero();
     }
 

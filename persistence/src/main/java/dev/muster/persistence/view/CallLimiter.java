@@ -1,11 +1,11 @@
 package dev.muster.persistence.view;
 
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 
@@ -51,9 +51,9 @@ public final class CallLimiter {
             }
             waiting.add(() -> start(call, deadlineNanos, result));
         }
-        Future<?> timer =
+        ScheduledTask timer =
                 threads.schedule(ViewStore.TIME_LIMIT, Runnable::run, () -> result.completeExceptionally(timeout()));
-        var unused = result.whenComplete((value, failure) -> timer.cancel(false));
+        var unused = result.whenComplete((value, failure) -> timer.cancel());
         startWaitingCalls();
         // Canceling the copy does not free the place of a call that is still running.
         return copyOf(result);

@@ -2,13 +2,13 @@ package dev.muster.runtime.api;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -53,13 +53,13 @@ final class CallThreads implements AutoCloseable {
     <T> void check(Supplier<T> checks, CompletableFuture<T> result) {
         AtomicBoolean isDecided = new AtomicBoolean();
         FutureTask<@Nullable Void> task = new FutureTask<>(() -> run(checks, isDecided, result), null);
-        Future<?> timer = owner.schedule(timeout, Runnable::run, () -> {
+        ScheduledTask timer = owner.schedule(timeout, Runnable::run, () -> {
             if (isDecided.compareAndSet(false, true)) {
                 abandon(task);
                 result.completeExceptionally(new ApiProblem(ProblemType.UNAVAILABLE, "The access check timed out."));
             }
         });
-        Object unused = result.whenComplete((value, failure) -> timer.cancel(false));
+        Object unused = result.whenComplete((value, failure) -> timer.cancel());
         try {
             (hooks == null ? codecs : hooks).execute(task);
         } catch (RejectedExecutionException closed) {

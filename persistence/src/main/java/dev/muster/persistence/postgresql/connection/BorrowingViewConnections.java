@@ -2,13 +2,13 @@ package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.persistence.store.PooledConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -115,7 +115,7 @@ public final class BorrowingViewConnections implements ViewConnections, AutoClos
         Connection borrowed = Connector.borrow(dataSource);
         // The network timeout covers only reads, but a write to a server that has vanished blocks too.
         AtomicReference<@Nullable Connection> abortable = new AtomicReference<>(borrowed);
-        Future<?> watchdog = threads.schedule(
+        ScheduledTask watchdog = threads.schedule(
                 settings.timeout().plusSeconds(1), Runnable::run, () -> abort(abortable.getAndSet(null)));
         Connection connection = borrowed;
         boolean isReusable = false;
@@ -134,7 +134,7 @@ public final class BorrowingViewConnections implements ViewConnections, AutoClos
                 throw error;
             }
         } finally {
-            watchdog.cancel(false);
+            watchdog.cancel();
             if (abortable.getAndSet(null) != null && isReusable) {
                 giveBack(connection);
             } else {
