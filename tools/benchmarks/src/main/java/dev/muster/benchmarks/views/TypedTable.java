@@ -11,11 +11,20 @@ import java.sql.Statement;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 
-/** The baseline: a table with a column for each field, read with a prepared statement on the caller's thread. */
+/** The baseline: a table with a column for each field, read with a prepared statement. */
 final class TypedTable {
     private final Connection connection;
     private final PreparedStatement page;
+    private final Executor reader = Executors.newSingleThreadExecutor(task -> {
+        Thread thread = new Thread(task, "typed-table-reader");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     /** Creates and fills the table. Its connection stays open until the JVM exits. */
     TypedTable(String url, int sellers) throws SQLException {
@@ -49,6 +58,19 @@ final class TypedTable {
             }
         }
         return rows;
+    }
+
+    /** Reads on another thread, as an application must that may not block the caller. */
+    CompletableFuture<List<ViewRow<Listing>>> pageAsync(String seller, int size) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return page(seller, size);
+                    } catch (SQLException failed) {
+                        throw new CompletionException(failed);
+                    }
+                },
+                reader);
     }
 
     /** Inserts in the same order as {@link RowCopies}, so that the rows of a seller are scattered in both tables. */

@@ -46,7 +46,7 @@ public final class ViewBenchmark {
     /** Measures one store after another. PostgreSQL is skipped if it cannot run here, unless {@code --stores} names it. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<String> modes = options.choices("modes", Defaults.always(String.join(",", MODES)), MODES);
-        sheet.setColumnOrder(List.of("view", "sql", "no-view"));
+        sheet.setColumnOrder(List.of("view", "sql", "sql-async", "no-view"));
         BenchCluster.describeMachine(sheet, List.of());
         if (modes.contains("pages")) {
             sheet.addNote("pages: the rows of 100 entities are copied directly in the store to fill the view");
@@ -102,7 +102,7 @@ public final class ViewBenchmark {
             node.ask("fill", NamedValues.empty().with("rows", rows), COMMAND_TIMEOUT);
             repeat(cell, "6", round -> {
                 for (int size : PAGE_SIZES) {
-                    for (String subject : RoundOrder.forRound(List.of("view", "sql"), round)) {
+                    for (String subject : RoundOrder.forRound(List.of("view", "sql", "sql-async"), round)) {
                         NamedValues result =
                                 node.ask("pages", request.with("size", size).with("subject", subject), COMMAND_TIMEOUT);
                         add(round, cell, "us per page of " + size, subject, result.getDouble("micros"));

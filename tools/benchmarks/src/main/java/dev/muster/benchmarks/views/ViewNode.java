@@ -89,7 +89,7 @@ public final class ViewNode {
     /** Reads the first page of one random seller after another. */
     private NamedValues readPages(NamedValues request) throws SQLException {
         TypedTable table = Objects.requireNonNull(typedTable, "fill must come first");
-        boolean usesView = request.getString("subject").equals("view");
+        String subject = request.getString("subject");
         int size = request.getInt("size");
         long cpuBefore = HostMachine.processCpuNanos();
         long startNanos = System.nanoTime();
@@ -97,8 +97,11 @@ public final class ViewNode {
                 startNanos + Duration.ofSeconds(request.getInt("seconds")).toNanos();
         int pages = 0;
         do {
-            List<ViewRow<Listing>> rows =
-                    usesView ? pageOfView(randomSeller(), size) : table.page(randomSeller(), size);
+            List<ViewRow<Listing>> rows = switch (subject) {
+                case "view" -> pageOfView(randomSeller(), size);
+                case "sql" -> table.page(randomSeller(), size);
+                default -> table.pageAsync(randomSeller(), size).join();
+            };
             if (rows.size() != size) {
                 throw new IllegalStateException("A page had " + rows.size() + " rows instead of " + size);
             }
