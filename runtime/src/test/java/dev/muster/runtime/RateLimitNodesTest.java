@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("real-time")
 class RateLimitNodesTest {
     private static final RateLimit PROVIDER = RateLimit.perSecond("provider", 1);
+    private static final RateLimit STORAGE = RateLimit.perSecond("storage", 10);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<String> calls = new CopyOnWriteArrayList<>();
@@ -93,7 +94,14 @@ class RateLimitNodesTest {
                                 rendering.await();
                                 return "uploaded";
                             }))
-                    .limit(RateLimit.perSecond("storage", 10));
+                    .limit(STORAGE);
+        }
+    }
+
+    final class Download extends Workflow<Download, Plan> {
+        Download() {
+            step("download", plan -> callBlocking(key -> calls.add(plan.order())))
+                    .limit(STORAGE);
         }
     }
 
@@ -145,6 +153,52 @@ class RateLimitNodesTest {
             assertThat(calls).containsExactly("hung");
         } finally {
             rendering.countDown();
+        }
+    }
+
+    @Test
+    void calls_whose_pool_is_full_do_not_take_every_turn() {
+        try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
+                .entity(Upload.class, Upload::new)
+                .entity(Download.class, Download::new)
+                .start()) {
+            IntStream.range(0, 60)
+                    .forEach(n -> node.entity(Upload.class, "u" + n).await(Upload.start(new Plan("upload"))));
+
+            node.entity(Download.class, "d").tell(Download.start(new Plan("download")));
+
+            await().atMost(Duration.ofSeconds(50)).until(() -> calls.contains("download"));
+            assertThat(calls).containsExactly("upload", "download");
+        } finally {
+            rendering.countDown();
+        }
+    }
+
+    @Test
+    void a_call_that_was_waiting_for_a_thread_during_a_stop_can_still_be_canceled() {
+        try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
+                .entity(Upload.class, Upload::new)
+                .start()) {
+            node.entity(Upload.class, "hung").tell(Upload.start(new Plan("hung")));
+            await().atMost(TIMEOUT).until(() -> calls.contains("hung"));
+            EntityRef<Upload> queued = node.entity(Upload.class, "queued");
+            queued.await(Upload.start(new Plan("queued")));
+            await().atMost(TIMEOUT).until(() -> queued.await(Upload.status()).phase() == Phase.WAITING);
+            await().atMost(TIMEOUT).until(() -> queued.await(Upload.status()).phase() == Phase.RUNNING);
+        } finally {
+            rendering.countDown();
+        }
+
+        try (Node node = node().entity(Upload.class, Upload::new).start()) {
+            EntityRef<Upload> queued = node.entity(Upload.class, "queued");
+            queued.await(Upload.undo("canceled"));
+
+            assertThat(queued.ask(Upload.end(), TIMEOUT)
+                            .toCompletableFuture()
+                            .join()
+                            .phase())
+                    .isEqualTo(Phase.UNDONE);
+            assertThat(calls).doesNotContain("queued");
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.CallHadNoEffect;
 import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.RateLimit;
@@ -77,6 +78,19 @@ class RateLimitsTest {
                     .concurrency(2)
                     .undo((plan, item) -> call(key -> callProvider("return " + item)))
                     .undoEvenIfUnknown();
+        }
+    }
+
+    final class Basket extends Workflow<Basket, Plan> {
+        Basket(RateLimit limit) {
+            forEach(
+                            "charge",
+                            plan -> List.of("a", "b", "c"),
+                            item -> item,
+                            (plan, item) -> call(key -> callProvider(item)))
+                    .limit(limit)
+                    .undo((plan, item) -> call(key -> callProvider("refund")))
+                    .within(Duration.ofSeconds(10));
         }
     }
 
@@ -285,6 +299,27 @@ class RateLimitsTest {
         assertThat(calls).extracting(Call::order).doesNotContainAnyElementsOf(canceled);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void items_whose_workflow_has_moved_during_their_wait_can_still_be_canceled(long seed) {
+        app = ApplicationKit.of(Node.named("shop").entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), seed);
+        app.injectFaults(InjectedFault.HAND_OFF);
+        orders(20).forEach(order -> app.entity(Basket.class, order).tell(Basket.start(new Plan(order))));
+        app.advance(Duration.ofSeconds(3));
+        app.stopFaults();
+
+        orders(20)
+                .forEach(order -> app.await(app.entity(Basket.class, order)
+                        .ask(Basket.undo("canceled"))
+                        .exceptionally(alreadyDone -> null)));
+        int undoneAt = calls.size();
+        app.settle();
+
+        assertThat(calls.subList(undoneAt, calls.size()))
+                .extracting(Call::order)
+                .doesNotContain("a", "b", "c");
+    }
+
     @Test
     void an_undo_does_not_compensate_a_call_whose_turn_is_about_to_come() {
         app = ApplicationKit.of(Node.named("shop").entity(Payment.class, () -> new Payment(TWO_A_SECOND)), 1);
@@ -385,6 +420,69 @@ class RateLimitsTest {
         app.advance(Duration.ofSeconds(21));
 
         assertThat(status("0").phase()).isEqualTo(Phase.UNDOING);
+    }
+
+    @Test
+    void no_retry_starts_in_the_extra_time_of_a_call() {
+        CompletableFuture<String> response = new CompletableFuture<>();
+        provider = order -> response;
+        run(step -> step.limit(FIVE_A_SECOND).retry(5, Duration.ofMillis(10)).within(Duration.ofSeconds(30)));
+        start(1);
+        app.advance(Duration.ofMillis(40_300));
+
+        response.completeExceptionally(new CallHadNoEffect("unavailable"));
+        app.settle();
+
+        assertThat(calls).hasSize(1);
+        assertThat(status("0").phase()).isEqualTo(Phase.UNDONE);
+    }
+
+    @Test
+    void an_unknown_outcome_in_the_extra_time_is_still_resolved() {
+        CompletableFuture<String> response = new CompletableFuture<>();
+        provider = order -> calls.size() == 1 ? response : CompletableFuture.completedFuture("paid");
+        run(step -> step.limit(FIVE_A_SECOND).retry(5, Duration.ofMillis(10)).within(Duration.ofSeconds(30)));
+        start(1);
+        app.advance(Duration.ofMillis(40_300));
+
+        response.completeExceptionally(new IOException("connection reset"));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsExactly("0", "0");
+        assertThat(status("0").phase()).isEqualTo(Phase.DONE);
+    }
+
+    @Test
+    void an_overloaded_step_with_items_is_either_completed_or_never_called() {
+        app = ApplicationKit.of(Node.named("shop").entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), 1);
+
+        for (String order : orders(100)) {
+            app.entity(Basket.class, order).tell(Basket.start(new Plan(order)));
+            app.advance(Duration.ofMillis(300));
+        }
+        app.settle();
+
+        List<Phase> phases = orders(100).stream()
+                .map(order ->
+                        app.entity(Basket.class, order).await(Basket.status()).phase())
+                .toList();
+        assertThat(phases).contains(Phase.DONE, Phase.UNDONE);
+        assertThat(calls).extracting(Call::order).doesNotContain("refund");
+        assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
+    void a_skip_of_a_step_with_waiting_items_names_one_that_can_be_skipped() {
+        app = ApplicationKit.of(Node.named("shop").entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
+        EntityRef<Refund> refund = app.entity(Refund.class, "r");
+        refund.tell(Refund.start(new Plan("r")));
+        app.advance(Duration.ofSeconds(10));
+
+        assertThatThrownBy(() -> refund.await(Refund.skip("charge"))).hasMessageContaining("such as [charge/b]");
+        refund.await(Refund.skip("charge/b"));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsExactly("a", "c", "refund", "refund");
     }
 
     @Test

@@ -47,6 +47,13 @@ final class FanOut<P> {
         return List.copyOf(active);
     }
 
+    boolean hasCompletedLimitedBranch() {
+        return completed.stream()
+                .map(branch -> context.definition()
+                        .findBranch(owner.step(), owner.keys().get(branch.index())))
+                .anyMatch(definition -> definition.limit(false) != null);
+    }
+
     private BranchRun<P> addBranch(ActiveBranch stored) {
         BranchRun<P> branch = new BranchRun<>(
                 owner,

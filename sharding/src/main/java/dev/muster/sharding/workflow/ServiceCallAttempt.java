@@ -103,15 +103,18 @@ public final class ServiceCallAttempt {
         return hasStarted;
     }
 
-    /** A call that is still waiting for a thread would otherwise time out as if it had been made. */
-    private void withdrawIfQueued(Permit expired) {
+    /** Ends a limited call that is still waiting for a thread, which would otherwise count as possibly made. */
+    void withdrawIfQueued() {
+        if (permit == null) {
+            return;
+        }
         synchronized (this) {
             if (hasStarted || hasMissedPermit) {
                 return;
             }
             hasMissedPermit = true;
         }
-        expired.giveBack();
+        permit.giveBack();
         reportMissedPermit();
         interrupt.run();
     }
@@ -154,9 +157,8 @@ public final class ServiceCallAttempt {
                         onServiceResponded(value, failure);
                     }
                 });
-        Permit granted = permit;
-        if (granted != null) {
-            granted.whenExpired(() -> withdrawIfQueued(granted));
+        if (permit != null) {
+            permit.whenExpired(this::withdrawIfQueued);
         }
     }
 

@@ -41,7 +41,15 @@ final class ServiceCalls {
     /** The interrupted calls that the step function has not returned again. */
     private final Set<String> interrupted = new HashSet<>();
 
+    /** The calls whose latest permits have expired unused. */
+    private final Map<String, MissedTurns> missedTurns = new HashMap<>();
+
     private boolean isDraining;
+
+    /** When the step began that is past its deadline but may finish its limited calls; null if there was none. */
+    private @Nullable Long extendedStepMillis;
+
+    private record MissedTurns(int count, long lastMillis) {}
 
     ServiceCalls(WorkflowContext<?> context) {
         this.context = context;
@@ -87,15 +95,21 @@ final class ServiceCalls {
                 context.name().type(),
                 context.name().id(),
                 target.tag(),
-                waitingSinceMillis(target.progress()));
+                waitingSinceMillis(target));
         limits.acquire(call.limit(), waiter, call::onDecided);
     }
 
     /**
      * A retry queues from its last failure, or calls that always fail would take every turn. Only the history stores
-     * that time, and a later entry there merely costs the call some places if it has to queue anew.
+     * that time, and a later entry there merely costs the call some places if it has to queue anew. A call
+     * that cannot use its permits, as when its pool is full, would take every turn too.
      */
-    private long waitingSinceMillis(SagaProgress progress) {
+    private long waitingSinceMillis(ServiceCallAttempt.Target target) {
+        MissedTurns missed = missedTurns.get(target.idempotencyKey());
+        if (missed != null && missed.count() > 1) {
+            return missed.lastMillis();
+        }
+        SagaProgress progress = target.progress();
         List<SagaHistory.Entry> history = context.storedState().historyOrEmpty().entries();
         return progress.failures() == 0 || history.isEmpty()
                 ? progress.sinceMillis()
@@ -109,6 +123,7 @@ final class ServiceCalls {
      */
     boolean drain() {
         isDraining = true;
+        attempts.values().forEach(ServiceCallAttempt::withdrawIfQueued);
         List<LimitedCall> unsent = limitedCalls.keySet().stream()
                 .map(this::findUnsent)
                 .filter(Objects::nonNull)
@@ -120,6 +135,14 @@ final class ServiceCalls {
     /** Returns whether the workflow is about to move, so that a limited call should be left to the next owner. */
     boolean isDraining() {
         return isDraining;
+    }
+
+    void onDeadlineExtended(SagaProgress step) {
+        extendedStepMillis = step.sinceMillis();
+    }
+
+    boolean isDeadlineExtended(SagaProgress step) {
+        return extendedStepMillis != null && extendedStepMillis == step.sinceMillis();
     }
 
     /** Gives back the permits that this instance can no longer use. */
@@ -192,17 +215,19 @@ final class ServiceCalls {
     }
 
     /**
-     * Frees the place that the call of a step may have in the queue of a rate limit, because the step has ended.
+     * Abandons the call of a step that has ended, and frees the place that it may have in the queue of a rate limit.
      *
      * @param awaitedLimit the limit for which the step was stored as waiting, or an empty string
      */
-    void leaveQueue(String idempotencyKey, String awaitedLimit) {
+    void onStepEnded(String idempotencyKey, String awaitedLimit) {
         LimitedCall unsent = findUnsent(idempotencyKey);
         String limitName = unsent == null ? awaitedLimit : unsent.limit().name();
         RateLimits limits = context.environment().rateLimits();
         if (limits != null && !limitName.isEmpty()) {
             limits.leave(limitName, idempotencyKey);
         }
+        abandon(idempotencyKey);
+        missedTurns.remove(idempotencyKey);
     }
 
     /** Returns the pause that the service has asked for in its response to this instance's attempt, or zero. */
@@ -244,6 +269,13 @@ final class ServiceCalls {
         ServiceCallAttempt attempt = attempts.remove(idempotencyKey);
         LimitedCall limited = limitedCalls.remove(idempotencyKey);
         if (attempt != null) {
+            MissedTurns earlier = missedTurns.remove(idempotencyKey);
+            if (attempt.hasMissedPermit()) {
+                int count = earlier == null ? 1 : earlier.count() + 1;
+                missedTurns.put(
+                        idempotencyKey,
+                        new MissedTurns(count, context.behavior().now().toEpochMilli()));
+            }
             attempt.abandon();
         } else if (limited != null) {
             limited.abandon();

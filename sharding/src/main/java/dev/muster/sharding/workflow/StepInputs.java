@@ -110,10 +110,9 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         Duration delay = WorkflowReminders.delayOfDeadline(main, context.nowMillis());
-        if (delay == null
-                && progress.awaited() == AwaitedInput.CALL
-                && context.calls().hasSentLimited(main.idempotencyKey())) {
+        if (delay == null && hasHadItsTurn()) {
             delay = WorkflowReminders.delayForLimitedCall(main, context.nowMillis());
+            context.calls().onDeadlineExtended(progress);
         }
         if (delay != null) {
             return transition
@@ -126,6 +125,20 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         }
         failStep(UndoContext.Cause.TIMED_OUT, "the step [" + progress.step() + "] was not done in time");
         return transition.toWrite().thenDone();
+    }
+
+    /** Returns whether a limited call of the current step is under way, or has succeeded while others still wait. */
+    private boolean hasHadItsTurn() {
+        boolean hasWaitingCall = false;
+        for (StepRun<P> run : transition.activeRuns()) {
+            SagaProgress progress = run.progress();
+            if (progress.awaited() == AwaitedInput.CALL && context.calls().hasSentLimited(run.idempotencyKey())) {
+                return true;
+            }
+            hasWaitingCall |= progress.failures() == 0
+                    && (progress.waitsForLimit() || context.calls().findUnsent(run.idempotencyKey()) != null);
+        }
+        return hasWaitingCall && transition.hasCompletedLimitedBranch();
     }
 
     /**
@@ -219,7 +232,12 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     private Effect<Void> onLimitInput(StepRun<P> run) {
         SagaProgress progress = run.progress();
         if (progress.waitsForLimit()) {
-            return writeAfterPermittedCalls(run, () -> run.saga().retryNow());
+            boolean isLeftToNextOwner = context.calls().isDraining()
+                    && run instanceof BranchRun<P> branch
+                    && branch.isDue(context.nowMillis() + RateLimits.SHORT_SLEEP.toMillis());
+            return isLeftToNextOwner
+                    ? new Effect.Done()
+                    : writeAfterPermittedCalls(run, () -> run.saga().retryNow());
         }
         LimitedCall call = context.calls().findUnsent(run.idempotencyKey());
         RateLimits.Decision decision =
@@ -232,7 +250,12 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             context.calls().startWithPermit(call, permit);
             return new Effect.Done();
         }
-        return writeAfterPermittedCalls(run, () -> run.postpone(call, decision.sleep(), context.nowMillis()));
+        return writeAfterPermittedCalls(run, () -> {
+            run.postpone(call, decision.sleep(), context.nowMillis());
+            if (context.calls().isDraining()) { // A write for each branch could outlast the time to stop.
+                transition.activeRuns().forEach(transition::withdrawUnsentCall);
+            }
+        });
     }
 
     /**
@@ -266,10 +289,15 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
                 && run.saga().isFailing()
                 && !progress.isUnclear()
                 && !call.isResumed();
+        // The next check of the deadline fails the step. Only then may an unknown outcome be resolved.
+        boolean isOverdueRetry = progress.failures() > 0
+                && context.calls().isDeadlineExtended(main.progress())
+                && !main.saga().isFailing();
         return run.idempotencyKey().equals(call.target().idempotencyKey())
                 && progress.awaited() == AwaitedInput.CALL
                 && findPendingResult(run) == null
                 && !isCanceled
+                && !isOverdueRetry
                 && !context.calls().isDraining();
     }
 

@@ -106,6 +106,10 @@ final class Transition<P> {
         return fanOut == null ? List.of() : fanOut.active();
     }
 
+    boolean hasCompletedLimitedBranch() {
+        return fanOut != null && fanOut.hasCompletedLimitedBranch();
+    }
+
     List<BranchRun<P>> allBranches() {
         return branches;
     }

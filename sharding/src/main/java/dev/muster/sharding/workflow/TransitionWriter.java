@@ -89,11 +89,10 @@ final class TransitionWriter<P> {
         String awaitedLimit = run.previous().awaitedLimit();
         context.runAfterCommit(() -> {
             if (hasLeft) {
-                context.calls().leaveQueue(key, awaitedLimit);
-            }
-            context.calls().abandon(key);
-            if (hasLeft) {
+                context.calls().onStepEnded(key, awaitedLimit);
                 context.stepResults().remove(key);
+            } else {
+                context.calls().abandon(key);
             }
         });
     }

@@ -146,7 +146,7 @@ public final class WorkflowReminders<P> {
     }
 
     /**
-     * Returns when to check the deadline again for a limited call that is under way, or null if its time is up. In an
+     * Returns when to check the deadline again for a step that its limit has admitted, or null if its time is up. In an
      * overload, every call gets its turn just before its deadline, so all of them would be made and then compensated.
      */
     static @Nullable Duration delayForLimitedCall(StepRun<?> run, long nowMillis) {

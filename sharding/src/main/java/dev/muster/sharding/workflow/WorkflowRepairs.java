@@ -95,9 +95,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
                                 : run.saga().canSkipStep()))
                 .toList();
         if (skipped.isEmpty()) {
-            return new Effect.Reject<>(context.name() + " is waiting for the result of the step [" + step
-                    + "], which may still be a rejection; the step can be skipped only between attempts or "
-                    + "when the workflow is stuck");
+            return rejectSkip(step, runs);
         }
         LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
         saga.addHistoryEntry(
@@ -118,6 +116,18 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
             skipped.forEach(this::skip);
         }
         return transition.toWrite().thenReply(context::statusOf);
+    }
+
+    private Effect<WorkflowStatus> rejectSkip(String step, List<? extends StepRun<P>> runs) {
+        for (StepRun<P> run : runs) {
+            if (run.saga().canSkipStep()) {
+                return reject("has no stuck branch at the step [" + step + "]; skip a branch by its path, such as ["
+                        + run.progress().step() + "], or undo the workflow");
+            }
+        }
+        return new Effect.Reject<>(context.name() + " is waiting for the result of the step [" + step
+                + "], which may still be a rejection; the step can be skipped only between attempts or "
+                + "when the workflow is stuck");
     }
 
     /** A skip to a reminder or a correction does not stand in for the step, if that has had no effect. */
