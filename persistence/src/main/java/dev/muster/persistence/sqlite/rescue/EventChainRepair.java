@@ -21,9 +21,11 @@ final class EventChainRepair {
      * identify entities and snapshots whose table rows are lost.
      */
     static final List<String> TEMP_TABLES = List.of(
-            "CREATE TEMP TABLE key (persistence_id, number, PRIMARY KEY (number, persistence_id)) WITHOUT ROWID", """
+            "CREATE TEMP TABLE key (persistence_id, number, PRIMARY KEY (number, persistence_id)) WITHOUT ROWID",
+            """
             CREATE TEMP TABLE snapshot_key (persistence_id, sequence_nr, number,
-                PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""");
+                PRIMARY KEY (persistence_id, sequence_nr)) WITHOUT ROWID""",
+            "CREATE TEMP TABLE cluster_record (name, revision, cluster_id, voters, removed)");
 
     /**
      * Statements that remove events which an erasure or a later deletion marker covers and events which were found
@@ -79,6 +81,7 @@ final class EventChainRepair {
             SELECT persistence_id FROM key
             WHERE persistence_id NOT IN (SELECT persistence_id FROM entity)
                 AND persistence_id NOT IN (SELECT persistence_id FROM state)
+                AND persistence_id NOT IN (SELECT name FROM cluster_record)
             ORDER BY persistence_id""";
 
     private static final String LOST_SNAPSHOTS = """

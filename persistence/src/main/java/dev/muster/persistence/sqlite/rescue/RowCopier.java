@@ -42,7 +42,9 @@ final class RowCopier implements PageRecordReader.RecordSink {
         NEW_STORE(true, "T", "UPDATE store SET identity = ?"),
         /** An entry of the persistence id index of the entity table or the state table. */
         KEY(false, "TI", "INSERT INTO key VALUES (?, ?) ON CONFLICT DO NOTHING"),
-        SNAPSHOT_KEY(false, "TII", "INSERT INTO snapshot_key VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
+        SNAPSHOT_KEY(false, "TII", "INSERT INTO snapshot_key VALUES (?, ?, ?) ON CONFLICT DO NOTHING"),
+        /** Is not rescued, but the index entry of its name looks like a {@link #KEY}. */
+        CLUSTER_RECORD(true, "TIITT", "INSERT INTO cluster_record VALUES (?, ?, ?, ?, ?)");
 
         private final boolean isTable;
         private final String columnPattern;
@@ -79,8 +81,7 @@ final class RowCopier implements PageRecordReader.RecordSink {
     private final Map<TargetTable, PreparedStatement> insertions = new EnumMap<>(TargetTable.class);
 
     /**
-     * Creates a copier into a new journal. That journal must already have the temporary tables for rescued index
-     * entries, {@code key} and {@code snapshot_key}.
+     * Creates a copier into a new journal. That journal must already have the {@link EventChainRepair#TEMP_TABLES}.
      */
     RowCopier(Connection journal) throws SQLException {
         for (TargetTable table : TargetTable.values()) {

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.ClusterRecord;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.PluginFixture;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import dev.muster.persistence.sqlite.SqliteFile;
+import dev.muster.persistence.sqlite.SqliteSettings;
 import dev.muster.persistence.sqlite.SqliteStore;
+import dev.muster.persistence.sqlite.SqliteWitness;
 import dev.muster.persistence.sqlite.Tombstones;
 import dev.muster.persistence.view.ViewRows;
 import dev.muster.persistence.view.ViewStore;
@@ -22,6 +25,7 @@ import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
@@ -65,6 +69,21 @@ class JournalRescueTest {
         for (String table : List.of("store", "entity", "event", "snapshot", "state")) {
             assertThat(missing(table)).as(table).isZero();
         }
+    }
+
+    @Test
+    void the_name_of_a_cluster_is_not_taken_for_a_lost_entity() throws SQLException {
+        try (SqliteWitness witness = new SqliteWitness(SqliteSettings.of(damaged), "shop")) {
+            witness.replace(ClusterRecord.NONE.next(1, new TreeSet<>(), List.of()))
+                    .toCompletableFuture()
+                    .join();
+        }
+
+        JournalRescue rescue = JournalRescue.run(damaged, saved);
+
+        assertThat(SampleJournal.texts(damaged, "SELECT name FROM cluster_record"))
+                .containsExactly("shop");
+        assertThat(rescue.losses().isEmpty()).as("%s", rescue.losses()).isTrue();
     }
 
     @Test
