@@ -15,7 +15,6 @@ import dev.muster.persistence.reading.ConsumerLog.Undecodable;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
@@ -187,8 +186,7 @@ final class CassandraReplay {
 
     private PersistentRepr decode(Row row) {
         SerializedValue payload = SerializedColumns.read(row, "serializer_id");
-        PersistentRepr event =
-                toPersistentRepr(row, Objects.requireNonNull(payload.deserialize(serialization), "payload"));
+        PersistentRepr event = toPersistentRepr(row, payload.deserializeRequired(serialization));
         Object metadata = SerializedColumns.read(row, "metadata_serializer_id").deserialize(serialization);
         return metadata == null ? event : event.withMetadata(metadata);
     }

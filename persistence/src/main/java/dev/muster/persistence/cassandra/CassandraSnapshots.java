@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -185,8 +184,7 @@ final class CassandraSnapshots implements Snapshots {
     static SelectedSnapshot toSelectedSnapshot(Serialization serialization, String persistenceId, Row row) {
         SnapshotMetadata metadata =
                 new SnapshotMetadata(persistenceId, row.getLong("sequence_nr"), row.getLong("timestamp"));
-        Object snapshot = Objects.requireNonNull(
-                SerializedColumns.read(row, "serializer_id").deserialize(serialization), "snapshot");
+        Object snapshot = SerializedColumns.read(row, "serializer_id").deserializeRequired(serialization);
         Object userMetadata =
                 SerializedColumns.read(row, "metadata_serializer_id").deserialize(serialization);
         return SelectedSnapshot.create(userMetadata == null ? metadata : metadata.withMetadata(userMetadata), snapshot);

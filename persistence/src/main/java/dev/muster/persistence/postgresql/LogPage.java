@@ -7,7 +7,6 @@ import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +42,7 @@ record LogPage(List<Entry> entries, LogOffset end, EventOffset next) {
                 return toItem(
                         stored.sequenceNr(),
                         Instant.ofEpochMilli(body.timestampMillis()),
-                        Objects.requireNonNull(body.payload().deserialize(serialization), "payload"));
+                        body.payload().deserializeRequired(serialization));
             } catch (Exception | LinkageError | StackOverflowError undecodable) {
                 return stored.map(body -> new ConsumerLog.Undecodable(undecodable));
             }

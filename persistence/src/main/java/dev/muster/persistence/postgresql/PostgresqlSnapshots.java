@@ -8,7 +8,6 @@ import dev.muster.persistence.store.Snapshots;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -97,7 +96,7 @@ final class PostgresqlSnapshots implements Snapshots {
         Object userMetadata = values.get(1).deserialize(context.serialization());
         return Optional.of(SelectedSnapshot.create(
                 userMetadata == null ? metadata : metadata.withMetadata(userMetadata),
-                Objects.requireNonNull(values.get(0).deserialize(context.serialization()), "snapshot")));
+                values.get(0).deserializeRequired(context.serialization())));
     }
 
     private static <R> List<Object> toArguments(List<Request<Selection, R>> batch, Object last) {

@@ -45,7 +45,7 @@ public final class RowFormat {
             SerializedValue metadata) {
         PersistentRepr deserialize(Serialization serialization, String persistenceId, long sequenceNr) {
             PersistentRepr event = PersistentRepr.apply(
-                            Objects.requireNonNull(payload.deserialize(serialization), "payload"),
+                            payload.deserializeRequired(serialization),
                             sequenceNr,
                             persistenceId,
                             manifest,

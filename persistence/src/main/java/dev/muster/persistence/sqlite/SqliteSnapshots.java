@@ -6,7 +6,6 @@ import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -121,7 +120,7 @@ final class SqliteSnapshots implements Snapshots {
     private static SelectedSnapshot toSelectedSnapshot(Serialization serialization, String persistenceId, ResultSet row)
             throws SQLException {
         SnapshotMetadata metadata = new SnapshotMetadata(persistenceId, row.getLong(1), row.getLong(2));
-        Object snapshot = Objects.requireNonNull(SerializedValue.readAndDeserialize(serialization, row, 3), "snapshot");
+        Object snapshot = SerializedValue.fromColumns(row, 3).deserializeRequired(serialization);
         Object userMetadata = SerializedValue.readAndDeserialize(serialization, row, 6);
         return SelectedSnapshot.create(userMetadata == null ? metadata : metadata.withMetadata(userMetadata), snapshot);
     }

@@ -1,5 +1,6 @@
 package dev.muster.persistence.store;
 
+import dev.muster.persistence.reading.DamagedDataException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.apache.pekko.serialization.Serialization;
@@ -44,6 +45,15 @@ public record SerializedValue(
         return bytes == null
                 ? ABSENT
                 : new SerializedValue(row.getInt(firstColumn), row.getString(firstColumn + 1), bytes);
+    }
+
+    /** Deserializes an event or a snapshot, and throws {@link DamagedDataException} if it is absent. */
+    public Object deserializeRequired(Serialization serialization) {
+        Object value = deserialize(serialization);
+        if (value == null) {
+            throw new DamagedDataException("a stored event or snapshot has no payload", null);
+        }
+        return value;
     }
 
     /** Returns the deserialized value, or null if it is absent. */
