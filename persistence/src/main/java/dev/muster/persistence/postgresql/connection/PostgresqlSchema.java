@@ -126,7 +126,7 @@ public final class PostgresqlSchema {
      * @throws SQLException if the upgrade failed; see {@link #describeUpgradeFailure}
      */
     public static List<String> upgrade(Connection connection, String schema) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
+        try (Statement statement = Transaction.createScriptStatement(connection)) {
             statement.execute(upgradeScript(schema));
             List<String> warnings = new ArrayList<>();
             for (SQLWarning warning = statement.getWarnings(); warning != null; warning = warning.getNextWarning()) {
@@ -184,7 +184,7 @@ public final class PostgresqlSchema {
 
     private static void create(Connection connection, String schema) throws SQLException {
         connection.setAutoCommit(false);
-        try (Statement statement = connection.createStatement()) {
+        try (Statement statement = Transaction.createScriptStatement(connection)) {
             statement.execute(
                     "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '5s'; SET LOCAL idle_in_transaction_session_timeout = '10s'; SELECT pg_advisory_xact_lock("
                             + CREATION_LOCK + ")");

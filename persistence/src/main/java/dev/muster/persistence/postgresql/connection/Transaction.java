@@ -43,6 +43,10 @@ final class Transaction {
     private final String opening;
     private final boolean namesWrites;
 
+    private interface StatementFactory<S> {
+        S create() throws SQLException;
+    }
+
     Transaction(Connection connection, PostgresqlSettings settings, boolean namesWrites) {
         this.namesWrites = namesWrites;
         this.connection = connection;
@@ -58,17 +62,26 @@ final class Transaction {
      * connection, so it is switched off while the statement is created.
      */
     static PreparedStatement prepareScript(Connection connection, String sql) throws SQLException {
+        return createForScript(connection, () -> connection.prepareStatement(sql));
+    }
+
+    /** Is like {@link #prepareScript}, for a text without parameters. */
+    static Statement createScriptStatement(Connection connection) throws SQLException {
+        return createForScript(connection, connection::createStatement);
+    }
+
+    private static <S> S createForScript(Connection connection, StatementFactory<S> factory) throws SQLException {
         PgConnection driver =
                 connection.isWrapperFor(PgConnection.class) ? connection.unwrap(PgConnection.class) : null;
         if (driver == null || driver.getPrepareThreshold() >= 0) {
-            return connection.prepareStatement(sql);
+            return factory.create();
         }
         int threshold = driver.getPrepareThreshold();
         boolean forcesBinary = driver.getForceBinary();
         driver.setPrepareThreshold(1);
         driver.setForceBinary(false);
         try {
-            return connection.prepareStatement(sql);
+            return factory.create();
         } finally {
             driver.setPrepareThreshold(threshold);
             driver.setForceBinary(forcesBinary);
