@@ -78,13 +78,22 @@ final class DeclaredViews {
 
     /**
      * Returns the stored tables. Restarts each worker whose table was retired, dropped or restored to an earlier step,
-     * because an idle worker does not notice that by itself.
+     * because an idle worker does not notice that by itself. Neither does the monitor of a view without queries.
      */
     synchronized CompletableFuture<List<ViewStore.Table>> listTablesAndReplaceLost(ViewStore store) {
         Map<LocalView<?>, ViewStore.Table> filled = new HashMap<>();
         all().forEach(view ->
                 workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filled.put(view, filler.table())));
+        Map<TableMonitor, ViewStore.Table> ready = new HashMap<>();
+        all().forEach(view -> ready.compute(view.monitor(), (monitor, none) -> monitor.readyTable()));
         return store.listTables().thenApply(tables -> {
+            ready.forEach((monitor, known) -> {
+                if (tables.stream()
+                        .noneMatch(table ->
+                                table.id() == known.id() && table.progress().isReady())) {
+                    monitor.onRetired(known);
+                }
+            });
             filled.forEach((view, known) -> {
                 if (tables.stream().noneMatch(table -> table.id() == known.id() && table.step() >= known.step())) {
                     view.host().executor().execute(() -> restartWorker(view));

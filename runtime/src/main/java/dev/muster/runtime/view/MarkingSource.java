@@ -14,9 +14,9 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 /**
  * Marks the failures of a store, which are temporary, unlike those of an entity's data or code.
  *
- * @param onEventRead receives the size of each event
+ * @param onRead receives the size of each event, and 0 at the end of each read
  */
-record MarkingSource(CommittedStates.Source source, LongConsumer onEventRead) implements CommittedStates.Source {
+record MarkingSource(CommittedStates.Source source, LongConsumer onRead) implements CommittedStates.Source {
     private static final int MAX_CAUSES = 10;
 
     static final class StoreFailedException extends RuntimeException {
@@ -40,14 +40,16 @@ record MarkingSource(CommittedStates.Source source, LongConsumer onEventRead) im
     @Override
     public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
         return mark(() -> source.replay(persistenceId, fromSequenceNr, event -> {
-            onEventRead.accept(StoredSizes.eventBytesOf(event.payload()));
+            onRead.accept(StoredSizes.eventBytesOf(event.payload()));
             consumer.accept(event);
         }));
     }
 
-    private static <T> T mark(Supplier<T> read) {
+    private <T> T mark(Supplier<T> read) {
         try {
-            return read.get();
+            T result = read.get();
+            onRead.accept(0);
+            return result;
         } catch (Exception failed) { // Serializers throw checked exceptions undeclared.
             if (isCorruptPayload(failed)) {
                 throw new IllegalStateException("a stored payload is corrupt: " + failed, failed);

@@ -72,7 +72,7 @@ public final class NodeViews implements AutoCloseable {
     /** The views whose rows are being discarded, or have been, because of a member of an earlier version. */
     private final Map<String, Discard> discards = new HashMap<>();
 
-    /** The wait for the last rebuild of each view that was requested on this node. */
+    /** The latest wait for each view whose table was not known to be ready. It keeps the view's monitor polling. */
     private final Map<String, CompletableFuture<Table>> rebuilds = new HashMap<>();
 
     /** When this node first saw each view that is being built in that state. */
@@ -180,7 +180,6 @@ public final class NodeViews implements AutoCloseable {
 
     private synchronized void beginRebuild(LocalView<?> view) {
         if (!isClosed) {
-            rebuilds.put(view.tableName().view(), view.monitor().whenReady(table -> true));
             views.restartWorker(view);
         }
     }
@@ -228,12 +227,11 @@ public final class NodeViews implements AutoCloseable {
     }
 
     private boolean isBuilding(LocalView<?> view) {
-        CompletableFuture<Table> rebuild = rebuilds.get(view.tableName().view());
         return view.obstacle().isPresent()
                 || !views.workerOf(view)
                         .flatMap(ViewWorker::filler)
                         .map(filler -> filler.table().progress().isReady())
-                        .orElseGet(() -> hasBeenBuilt(view) && (rebuild == null || rebuild.isDone()));
+                        .orElseGet(() -> view.monitor().readyTable() != null);
     }
 
     private ViewReport report(LocalView<?> view) {
@@ -286,6 +284,8 @@ public final class NodeViews implements AutoCloseable {
                     firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
             if (isBlocked) {
                 build.cancel(false); // Waiting for this view would stop the upgrade that it needs.
+            } else if (rebuilds.getOrDefault(name, build).isDone()) {
+                rebuilds.put(name, view.monitor().whenReady(table -> true));
             }
             if (isBuilding(view)) {
                 buildStartNanos.putIfAbsent(name, System.nanoTime());

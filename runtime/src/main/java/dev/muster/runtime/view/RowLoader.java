@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The states of recently loaded event-sourced entities are kept, so that the next load reads only the new events.
  */
 final class RowLoader<R> {
+    /** It starts anew whenever the store delivers data, so neither a long history nor a slow store exceeds it. */
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
     private static final int MIN_RUNNING_LOADS = 4;
@@ -137,7 +137,18 @@ final class RowLoader<R> {
             return CompletableFuture.completedFuture(
                     Loaded.unread(new Failure("All threads of the view are busy or blocked", exhausted, true)));
         }
-        return host.platform().orTimeout(call.result, TIME_LIMIT).exceptionally(timeout -> call.abandon());
+        return awaitResult(call, TIME_LIMIT);
+    }
+
+    private CompletableFuture<Loaded> awaitResult(Call call, Duration limit) {
+        return host.platform().orTimeout(call.result.copy(), limit).exceptionallyCompose(timeout -> {
+            Duration left = TIME_LIMIT.minusNanos(host.platform().nanoTime() - call.lastReadNanos);
+            if (left.compareTo(Duration.ZERO) > 0) {
+                return awaitResult(call, left);
+            }
+            call.result.complete(call.abandon());
+            return call.result;
+        });
     }
 
     /** Returns how many loads should run at a time, judging by the recent states and their pages of events. */
@@ -157,14 +168,10 @@ final class RowLoader<R> {
 
     private Loaded compute(Call call) {
         String entityId = call.entityId;
-        AtomicLong eventBytes = new AtomicLong();
         Committed committed;
         try {
             committed = states.read(
-                    entityId,
-                    new MarkingSource(host.source(), eventBytes::addAndGet),
-                    takeReplay(entityId),
-                    call::onReplaced);
+                    entityId, new MarkingSource(host.source(), call::onRead), takeReplay(entityId), call::onReplaced);
         } catch (MarkingSource.StoreFailedException failed) {
             onStateRead(heapShare); // The loads themselves may be overwhelming the store.
             return call.unread(
@@ -174,7 +181,7 @@ final class RowLoader<R> {
         }
         call.onReplaced(committed.version());
         long heapBytes = ENTRY_OVERHEAD_BYTES + (long) HEAP_BYTES_PER_ENCODED_BYTE * committed.encodedBytes();
-        long pageBytes = Math.min(eventBytes.get(), ReaderSource.MAX_PAGE_BYTES);
+        long pageBytes = Math.min(call.eventBytes, ReaderSource.MAX_PAGE_BYTES);
         onStateRead(Math.max(heapBytes, HEAP_BYTES_PER_ENCODED_BYTE * pageBytes));
         Object state = committed.state();
         Row absence = RowCodec.encodeAbsence(entityId, committed.version());
@@ -235,6 +242,10 @@ final class RowLoader<R> {
         private final String entityId;
         private @Nullable Thread thread;
         private boolean isAbandoned;
+        private volatile long lastReadNanos = host.platform().nanoTime();
+
+        /** Confined to the thread that runs the call. */
+        private long eventBytes;
 
         /** Rows below this version are known to be outdated, and may show erased data. */
         private long firstCurrentVersion;
@@ -260,6 +271,11 @@ final class RowLoader<R> {
                 }
             }
             result.complete(loaded);
+        }
+
+        void onRead(long bytesOfEvent) {
+            eventBytes += bytesOfEvent;
+            lastReadNanos = host.platform().nanoTime();
         }
 
         synchronized void onReplaced(long version) {

@@ -10,11 +10,13 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
 
 @Tag("real-time")
 @Tag("slow")
@@ -75,6 +77,46 @@ class PostgresqlViewsTest extends NodeViewsContract {
 
             awaitIds(node, "a");
         }
+    }
+
+    @Test
+    void a_view_counts_as_building_while_its_table_is_lost() throws SQLException {
+        try (Node node = builder().view(Lot.OPEN).start()) {
+            awaitBuilding(node, 0);
+
+            execute("""
+                    ALTER FUNCTION muster_views.open_table RENAME TO hidden;
+                    UPDATE muster_views.view_table SET name = NULL""");
+            awaitBuilding(node, 1);
+
+            execute("ALTER FUNCTION muster_views.hidden RENAME TO open_table");
+            awaitBuilding(node, 0);
+        }
+    }
+
+    @Test
+    void a_data_source_that_forces_binary_transfer_can_create_the_schemas() {
+        PGSimpleDataSource binary = new PGSimpleDataSource();
+        binary.setUrl(url + "&prepareThreshold=-1");
+
+        try (Node node = Node.named("views")
+                .port(0)
+                .postgresql(binary)
+                .entity(Lot.class, Lot::new)
+                .view(Lot.OPEN)
+                .start()) {
+            node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+
+            awaitIds(node, "a");
+        }
+    }
+
+    private static void awaitBuilding(Node node, int value) {
+        await().atMost(PATIENCE)
+                .during(Duration.ofSeconds(1))
+                .until(() -> node.metrics().stream()
+                        .anyMatch(metric -> metric.name().equals("muster_view_building")
+                                && metric.values().containsValue((double) value)));
     }
 
     private static void awaitIds(Node node, String... ids) {

@@ -4,16 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.persistence.sqlite.SqliteStore;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.View;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.StoredEntityInspector;
+import dev.muster.sharding.bridge.StoredEntityInspectors;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +32,26 @@ import org.postgresql.ds.PGSimpleDataSource;
 class SqliteViewsTest extends NodeViewsContract {
     @TempDir
     private Path data;
+
+    static final class Tally extends EventSourcedEntity<Tally, Long, Tally.Added> {
+        record Add() implements Request<Tally, Void> {}
+
+        record Added() {}
+
+        private final Duration timeToApply;
+
+        Tally(Duration timeToApply) {
+            super(0L);
+            this.timeToApply = timeToApply;
+            on(Add.class, add -> persist(new Added()).thenDone());
+        }
+
+        @Override
+        protected Long apply(Long total, Added added) {
+            LockSupport.parkNanos(timeToApply.toNanos());
+            return total + 1;
+        }
+    }
 
     @Override
     Node.Builder withStore(Node.Builder builder) {
@@ -52,6 +81,56 @@ class SqliteViewsTest extends NodeViewsContract {
         }
 
         assertThat(most.get()).isLessThanOrEqualTo(8);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_history_that_takes_longer_than_the_time_limit_gets_its_row() {
+        View<Long> totals = View.ofEvents("totals", Tally.class, Long.class, (id, total) -> Optional.of(total));
+        long events = RowLoader.TIME_LIMIT.toSeconds() + 5;
+        try (Node node =
+                builder().entity(Tally.class, () -> new Tally(Duration.ZERO)).start()) {
+            LongStream.range(0, events)
+                    .forEach(n -> node.entity(Tally.class, "t").await(new Tally.Add()));
+        }
+
+        try (Node node = builder()
+                .entity(Tally.class, () -> new Tally(Duration.ofSeconds(1)))
+                .view(totals)
+                .start()) {
+            await().atMost(PATIENCE.multipliedBy(3))
+                    .until(() -> get(node.view(totals).status()).isReady());
+
+            assertThat(get(node.view(totals).page(5)).values()).containsExactly(events);
+        }
+    }
+
+    @Test
+    void a_state_is_read_although_its_owner_keeps_deleting_the_events_ahead_of_the_reader() {
+        EntitySettings trimming = EntitySettings.defaults().withSnapshotEvery(2).withKeptEvents(0);
+        try (Node node = builder()
+                .entity(Tally.class, () -> new Tally(Duration.ZERO), trimming)
+                .start()) {
+            ReaderSource source = new ReaderSource(SqliteStore.of(node.system()));
+            AtomicInteger replays = new AtomicInteger();
+
+            StoredEntityInspector.RebuiltState rebuilt = StoredEntityInspectors.of(node.system())
+                    .forType("Tally")
+                    .rebuildState("t", source::readNewestSnapshot, (from, consumer) -> {
+                        if (replays.incrementAndGet() <= 3) {
+                            await().atMost(PATIENCE).until(() -> {
+                                node.entity(Tally.class, "t").await(new Tally.Add());
+                                List<Long> stored = new ArrayList<>();
+                                source.replay("Tally|t", from, event -> stored.add(event.sequenceNr()));
+                                return !stored.contains(from);
+                            });
+                        }
+                        return source.replay("Tally|t", from, consumer);
+                    });
+
+            assertThat(replays).hasValueGreaterThan(3);
+            assertThat(rebuilt.fault()).isNull();
+        }
     }
 
     @Test

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * instance that is never activated. Only its constructor, its upcasts and {@code apply} run. Not thread safe.
  */
 public final class StateRebuilder {
+    private static final int MAX_RETRIES = 20;
+
     private final TypeStorage type;
     private final EntityBehavior behavior;
     private final Supplier<EntityBehavior> behaviorFactory;
@@ -70,8 +72,8 @@ public final class StateRebuilder {
     }
 
     /**
-     * Rebuilds the state of an entity. If events are missing, it starts over once, because the owner may just have
-     * deleted them after a newer snapshot.
+     * Rebuilds the state of an entity. If events are missing, it starts over for as long as it finds newer
+     * snapshots, because the owner may just have deleted them.
      *
      * @param behaviorFactory creates and opens the behavior of a new instance of the entity
      * @param snapshots returns the newest snapshot that is stored under an ID
@@ -93,16 +95,18 @@ public final class StateRebuilder {
             Supplier<EntityBehavior> behaviorFactory,
             Function<String, Optional<SelectedSnapshot>> snapshots,
             EventSource eventSource) {
-        StateRebuilder first = new StateRebuilder(
+        StateRebuilder rebuilder = new StateRebuilder(
                 type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), false), behaviorFactory);
-        first.catchUp(eventSource);
-        if (!first.hasMissingEvents) {
-            return first;
+        rebuilder.catchUp(eventSource);
+        for (int retry = 0; retry < MAX_RETRIES && rebuilder.hasMissingEvents; retry++) {
+            RecoveryPlan plan = RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true);
+            if (retry > 0 && plan.replayAfterNr() == rebuilder.plan.replayAfterNr()) {
+                break;
+            }
+            rebuilder = new StateRebuilder(type, plan, behaviorFactory);
+            rebuilder.catchUp(eventSource);
         }
-        StateRebuilder second = new StateRebuilder(
-                type, RecoveryPlan.of(loadSnapshotCandidates(type, entityId, snapshots), true), behaviorFactory);
-        second.catchUp(eventSource);
-        return second;
+        return rebuilder;
     }
 
     /** Applies the entries that follow those already applied, and returns whether the state is complete. */
