@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The states of recently loaded event-sourced entities are kept, so that the next load reads only the new events.
  */
 final class RowLoader<R> {
-    /** It starts anew whenever the store delivers data, so neither a long history nor a slow store exceeds it. */
+    /** Restarts whenever the store delivers data, so it detects blocked user code, and not a long history. */
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
     private static final int MIN_RUNNING_LOADS = 4;

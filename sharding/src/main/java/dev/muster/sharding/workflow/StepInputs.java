@@ -110,7 +110,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         Duration delay = WorkflowReminders.delayOfDeadline(main, context.nowMillis());
-        if (delay == null && hasHadItsTurn()) {
+        if (delay == null && isAdmittedByLimit()) {
             delay = WorkflowReminders.delayForLimitedCall(main, context.nowMillis());
             context.calls().onDeadlineExtended(progress);
         }
@@ -128,7 +128,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     }
 
     /** Returns whether a limited call of the current step is under way, or has succeeded while others still wait. */
-    private boolean hasHadItsTurn() {
+    private boolean isAdmittedByLimit() {
         boolean hasWaitingCall = false;
         for (StepRun<P> run : transition.activeRuns()) {
             SagaProgress progress = run.progress();

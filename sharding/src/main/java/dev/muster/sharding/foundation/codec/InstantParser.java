@@ -6,8 +6,8 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 
 /**
- * Has the results of {@link Instant#parse}, which takes longer than decoding all the rest of a small record. It reads
- * the usual output of {@link Instant#toString} by itself, and leaves every other text to the JDK.
+ * A faster equivalent of {@link Instant#parse}, which takes longer than decoding all the rest of a small record. It
+ * parses the usual output of {@link Instant#toString} by itself, and leaves every other text to the JDK.
  */
 final class InstantParser {
     /** Each zero stands for a digit. The fraction may be shorter or missing, and a Z follows. */
