@@ -161,6 +161,8 @@ final class ReadBackCheck {
         Class<?> raw = type.getRawClass();
         if (raw == BigInteger.class || raw == BigDecimal.class) {
             return ReadBackCheck::checkNumber;
+        } else if (raw == URI.class) {
+            return (value, pass) -> requireParsable(value);
         } else if (raw.isPrimitive() || raw.isEnum() || KotlinClass.isUnit(raw)) {
             return SHARED;
         } else if (type.isContainerType()) {
@@ -193,6 +195,14 @@ final class ReadBackCheck {
                     leaves.getOrDefault(value.getClass(), SHARED).copy(value, pass);
         }
         return SHARED;
+    }
+
+    /** {@link URI#relativize} can return a URI whose text is not valid, such as {@code 07:00.pdf}. */
+    private static Object requireParsable(Object value) {
+        if (value instanceof URI uri) {
+            URI unused = URI.create(uri.toString());
+        }
+        return value;
     }
 
     private static Object checkNumber(Object number, Pass pass) {
@@ -240,7 +250,7 @@ final class ReadBackCheck {
         Object view = pass.isReadOnly && canShareValues ? findView(declared, map) : null;
         if (view != null) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                pass.isNearLimit |= isLongKey(entry.getKey());
+                pass.isNearLimit |= isLongKey(requireParsable(entry.getKey()));
                 pass.copy(content, entry.getValue());
             }
             return view;
@@ -248,7 +258,7 @@ final class ReadBackCheck {
         Map<Object, @Nullable Object> copy =
                 declared == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>(2 * map.size());
         for (Map.Entry<?, ?> entry : map.entrySet()) {
-            pass.isNearLimit |= isLongKey(entry.getKey());
+            pass.isNearLimit |= isLongKey(requireParsable(entry.getKey()));
             int size = copy.size();
             copy.put(entry.getKey(), pass.copy(content, entry.getValue()));
             if (copy.size() == size) {

@@ -7,6 +7,7 @@ import dev.muster.sharding.CapturedLog;
 import dev.muster.sharding.UnserializableMessage;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -216,6 +217,22 @@ class ReadBackCheckTest {
             TypeCodec.of(NewestFirst.class).encodeForStorage(new NewestFirst(List.of(3L, 4L)));
 
             assertThat(log.containing("reorders its component [ids]")).hasSize(1);
+        }
+    }
+
+    record Links(List<URI> values, Map<URI, Integer> keys) {}
+
+    @Test
+    void refuses_a_uri_whose_text_cannot_be_parsed() {
+        URI valid = URI.create("https://shop.example/07:00.pdf");
+        URI invalid = URI.create("https://shop.example/").relativize(valid);
+        TypeCodec codec = TypeCodec.of(Links.class);
+        Links readable = new Links(List.of(valid), Map.of(valid, 1));
+
+        assertThat(codec.decode(codec.encodeForStorage(readable))).isEqualTo(readable);
+        for (Links links : List.of(new Links(List.of(invalid), Map.of()), new Links(List.of(), Map.of(invalid, 1)))) {
+            assertThatThrownBy(() -> codec.encodeForStorage(links))
+                    .hasMessageContaining("cannot be decoded once it is stored");
         }
     }
 
