@@ -83,11 +83,15 @@ class RateLimitsTest {
 
     final class Basket extends Workflow<Basket, Plan> {
         Basket(RateLimit limit) {
+            this(limit, List.of("a", "b", "c"));
+        }
+
+        Basket(RateLimit limit, List<String> items) {
             forEach(
                             "charge",
-                            plan -> List.of("a", "b", "c"),
+                            plan -> items,
                             item -> item,
-                            (plan, item) -> call(key -> callProvider(item)))
+                            (plan, item) -> item.equals("free") ? nothing() : call(key -> callProvider(item)))
                     .limit(limit)
                     .undo((plan, item) -> call(key -> callProvider("refund")))
                     .within(Duration.ofSeconds(10));
@@ -469,6 +473,37 @@ class RateLimitsTest {
         assertThat(phases).contains(Phase.DONE, Phase.UNDONE);
         assertThat(calls).extracting(Call::order).doesNotContain("refund");
         assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
+    void an_item_without_a_call_earns_no_extra_time() {
+        RateLimit limit = RateLimit.perMinute("provider", 4);
+        app = ApplicationKit.of(
+                Node.named("shop").entity(Basket.class, () -> new Basket(limit, List.of("free", "a"))), 1);
+
+        orders(2).forEach(order -> app.entity(Basket.class, order).await(Basket.start(new Plan(order))));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).containsOnlyOnce("a");
+        assertThat(app.entity(Basket.class, "1").await(Basket.status()).phase()).isEqualTo(Phase.UNDONE);
+    }
+
+    @Test
+    void a_step_whose_item_needs_a_retry_gets_no_extra_time() {
+        provider = item -> item.equals("19")
+                ? CompletableFuture.failedFuture(new CallHadNoEffect("unavailable"))
+                : CompletableFuture.completedFuture(item);
+        app = ApplicationKit.of(
+                Node.named("shop").entity(Basket.class, () -> new Basket(TWO_A_SECOND, orders(100))), 1);
+        Instant deadline = app.now().plusSeconds(10);
+
+        app.entity(Basket.class, "b").tell(Basket.start(new Plan("b")));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).contains("19");
+        assertThat(calls)
+                .filteredOn(call -> !call.order().equals("refund"))
+                .allSatisfy(call -> assertThat(call.at()).isBefore(deadline.plusSeconds(2)));
     }
 
     @Test

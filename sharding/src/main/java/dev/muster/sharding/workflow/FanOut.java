@@ -49,9 +49,10 @@ final class FanOut<P> {
 
     boolean hasCompletedLimitedBranch() {
         return completed.stream()
-                .map(branch -> context.definition()
-                        .findBranch(owner.step(), owner.keys().get(branch.index())))
-                .anyMatch(definition -> definition.limit(false) != null);
+                .map(branch -> owner.keys().get(branch.index()))
+                .anyMatch(key ->
+                        context.definition().findBranch(owner.step(), key).limit(false) != null
+                                && !transition.standingBranches().hadNoEffect(owner.step(), key));
     }
 
     private BranchRun<P> addBranch(ActiveBranch stored) {

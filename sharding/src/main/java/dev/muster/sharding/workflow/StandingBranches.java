@@ -37,6 +37,10 @@ final class StandingBranches<P> {
         branchesOf(step).put(key, false);
     }
 
+    boolean hadNoEffect(String step, String key) {
+        return Boolean.FALSE.equals(branchesOf(step).get(key));
+    }
+
     /** Records a completed branch, unless it is compensated or has had no effect. */
     void record(String step, String key) {
         if (context.definition().findBranch(step, key).hasCompensation()) {

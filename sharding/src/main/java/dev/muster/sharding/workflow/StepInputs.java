@@ -127,18 +127,24 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         return transition.toWrite().thenDone();
     }
 
-    /** Returns whether a limited call of the current step is under way, or has succeeded while others still wait. */
+    /**
+     * Returns whether a limited call of the current step is under way, or has succeeded while others still wait, and no
+     * branch needs a retry.
+     */
     private boolean isAdmittedByLimit() {
+        boolean hasSentCall = false;
         boolean hasWaitingCall = false;
         for (StepRun<P> run : transition.activeRuns()) {
             SagaProgress progress = run.progress();
-            if (progress.awaited() == AwaitedInput.CALL && context.calls().hasSentLimited(run.idempotencyKey())) {
-                return true;
+            boolean isUnsent = context.calls().findUnsent(run.idempotencyKey()) != null;
+            if (progress.failures() > 0 && (isUnsent || progress.awaited() == AwaitedInput.RETRY)) {
+                return false;
             }
-            hasWaitingCall |= progress.failures() == 0
-                    && (progress.waitsForLimit() || context.calls().findUnsent(run.idempotencyKey()) != null);
+            hasSentCall |=
+                    progress.awaited() == AwaitedInput.CALL && context.calls().hasSentLimited(run.idempotencyKey());
+            hasWaitingCall |= isUnsent || progress.waitsForLimit();
         }
-        return hasWaitingCall && transition.hasCompletedLimitedBranch();
+        return hasSentCall || (hasWaitingCall && transition.hasCompletedLimitedBranch());
     }
 
     /**
