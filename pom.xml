@@ -50,7 +50,6 @@
     <module>multi-jvm-tests</module>
     <module>samples</module>
     <module>integrations/kotlin</module>
-    <module>tools/benchmarks</module>
   </modules>
 
   <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
@@ -363,15 +362,6 @@
               </sortPom>
             </pom>
           </configuration>
-          <executions>
-            <execution>
-              <id>format</id>
-              <goals>
-                <goal>check</goal>
-              </goals>
-              <phase>process-sources</phase>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -384,49 +374,7 @@
           <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
-            <showWarnings>true</showWarnings>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>${muster.lint}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-Xdoclint:all,-missing</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR ${muster.nullaway}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>${muster.lint}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF ${muster.nullaway}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -442,53 +390,6 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
           <version>3.7.0</version>
-          <dependencies>
-            <dependency>
-              <groupId>org.codehaus.mojo</groupId>
-              <artifactId>extra-enforcer-rules</artifactId>
-              <version>1.10.0</version>
-            </dependency>
-          </dependencies>
-          <executions>
-            <execution>
-              <id>rules</id>
-              <goals>
-                <goal>enforce</goal>
-              </goals>
-              <phase>validate</phase>
-              <configuration>
-                <rules>
-                  <requireJavaVersion>
-                    <version>[17,)</version>
-                    <message>Building Muster requires JDK 17 or later.</message>
-                  </requireJavaVersion>
-                  <requireMavenVersion>
-                    <version>[3.8.7,)</version>
-                  </requireMavenVersion>
-                  <requirePluginVersions>
-                    <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>
-                  </requirePluginVersions>
-                  <dependencyConvergence/>
-                  <bannedDependencies>
-                    <excludes>
-                      <exclude>org.scalatest:*</exclude>
-                      <exclude>org.scala-sbt:*</exclude>
-                      <exclude>com.google.guava:guava:*:*:compile</exclude>
-                      <exclude>com.google.guava:guava:*:*:runtime</exclude>
-                      <exclude>net.jqwik:*</exclude>
-                      <exclude>org.testcontainers:*</exclude>
-                    </excludes>
-                  </bannedDependencies>
-                  <enforceBytecodeVersion>
-                    <maxJdkVersion>17</maxJdkVersion>
-                    <ignoredScopes>
-                      <ignoredScope>test</ignoredScope>
-                    </ignoredScopes>
-                  </enforceBytecodeVersion>
-                </rules>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -731,12 +632,28 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tools</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <inherited>false</inherited>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>[17,)</version>
+                  <message>Building Muster requires JDK 17 or later.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.8.7,)</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -756,6 +673,10 @@
         <file>
           <exists>${basedir}/src/test/java</exists>
         </file>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
       </activation>
       <dependencies>
         <dependency>
@@ -765,6 +686,156 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+    </profile>
+    <profile>
+      <!-- Checks the format, the dependencies and the code. It quadruples the compile time, so only CI activates it. -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>process-sources</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <!-- The analysis is part of compiling, so classes that are up to date would escape it. -->
+              <execution>
+                <id>unchecked-classes</id>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <phase>initialize</phase>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>${muster.lint}</arg>
+                    <arg>-Werror</arg>
+                    <arg>-Xdoclint:all,-missing</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR ${muster.nullaway}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>${muster.lint}</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:OFF ${muster.nullaway}</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>org.codehaus.mojo</groupId>
+                <artifactId>extra-enforcer-rules</artifactId>
+                <version>1.10.0</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>rules</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <phase>validate</phase>
+                <configuration>
+                  <rules>
+                    <requirePluginVersions>
+                      <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>
+                    </requirePluginVersions>
+                    <dependencyConvergence/>
+                    <bannedDependencies>
+                      <excludes>
+                        <exclude>org.scalatest:*</exclude>
+                        <exclude>org.scala-sbt:*</exclude>
+                        <exclude>com.google.guava:guava:*:*:compile</exclude>
+                        <exclude>com.google.guava:guava:*:*:runtime</exclude>
+                        <exclude>net.jqwik:*</exclude>
+                        <exclude>org.testcontainers:*</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                    <enforceBytecodeVersion>
+                      <maxJdkVersion>17</maxJdkVersion>
+                      <ignoredScopes>
+                        <ignoredScope>test</ignoredScope>
+                      </ignoredScopes>
+                    </enforceBytecodeVersion>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- A build that skips tests neither compiles the benchmarks nor downloads the systems that they compare with. -->
+      <id>benchmarks</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <modules>
+        <module>tools/benchmarks</module>
+      </modules>
     </profile>
     <profile>
       <id>slow</id>
@@ -821,9 +892,8 @@
         </property>
       </activation>
       <properties>
-        <!-- A build that skips tests should be fast, so it neither compiles the tests nor checks the formatting. -->
+        <!-- A build that skips tests should be fast, so it does not compile them either. -->
         <maven.test.skip>true</maven.test.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>

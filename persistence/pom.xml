@@ -39,11 +39,6 @@
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
-      <artifactId>muster-cassandra-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
     </dependency>
     <dependency>
@@ -113,4 +108,24 @@
       <artifactId>sqlite-jdbc</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- A build that skips tests, such as the demo's, does not have to build this module. -->
+    <profile>
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.muster</groupId>
+          <artifactId>muster-cassandra-server</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

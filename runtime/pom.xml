@@ -57,11 +57,6 @@
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
-      <artifactId>muster-cassandra-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.muster</groupId>
       <artifactId>muster-crdt</artifactId>
     </dependency>
     <!-- Needed only for the architecture tests, which check the structure of all modules here. -->
@@ -140,4 +135,24 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- A build that skips tests, such as the demo's, does not have to build this module. -->
+    <profile>
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.muster</groupId>
+          <artifactId>muster-cassandra-server</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -157,6 +157,10 @@
         <file>
           <exists>/usr/bin/chromium</exists>
         </file>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
       </activation>
       <dependencies>
         <dependency>

@@ -51,11 +51,6 @@
       <artifactId>muster-membership</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.muster</groupId>
-      <artifactId>muster-simulation</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-testkit-typed_${scala.binary.version}</artifactId>
       <scope>test</scope>
@@ -98,4 +93,24 @@
       <artifactId>slf4j-api</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- A build that skips tests, such as the demo's, does not have to build this module. -->
+    <profile>
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.muster</groupId>
+          <artifactId>muster-simulation</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -11,7 +11,7 @@
   <!-- Every module with tests depends on this one, so its own tests are in multi-jvm-tests. -->
   <artifactId>muster-build-support</artifactId>
   <name>Muster Build Support</name>
-  <description>The JUnit plug-in that decides which of Muster's own tests may be rerun. Not published.</description>
+  <description>Decides which of Muster's own tests may be rerun, and summarizes their results. Not published.</description>
 
   <properties>
     <muster.module>dev.muster.build</muster.module>
@@ -30,4 +30,32 @@
       <scope>provided</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.3</version>
+        <executions>
+          <execution>
+            <id>test-summary</id>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <phase>verify</phase>
+            <configuration>
+              <arguments>
+                <argument>${maven.multiModuleProjectDirectory}</argument>
+                <argument>${maven.build.timestamp}</argument>
+              </arguments>
+              <cleanupDaemonThreads>false</cleanupDaemonThreads>
+              <mainClass>dev.muster.build.TestSummary</mainClass>
+              <skip>${skipTests}</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

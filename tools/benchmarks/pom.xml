@@ -231,30 +231,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.3</version>
-        <executions>
-          <!-- Runs here because this is the last module, so the tests of all other modules have finished. -->
-          <execution>
-            <id>test-summary</id>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <phase>verify</phase>
-            <configuration>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}</argument>
-                <argument>${maven.build.timestamp}</argument>
-              </arguments>
-              <cleanupDaemonThreads>false</cleanupDaemonThreads>
-              <mainClass>dev.muster.benchmarks.tests.TestSummary</mainClass>
-              <skip>${skipTests}</skip>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

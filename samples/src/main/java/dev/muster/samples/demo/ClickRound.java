@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /** One phase of load, with one {@link Clicker} per node. Clickers are added one at a time and stop together. */
 final class ClickRound {
-    private static final long STOP_TIMEOUT_MILLIS = 14_000;
+    private static final long STOP_TIMEOUT_MILLIS = 60_000;
 
     private final DemoCluster cluster;
     private final Map<String, Clicker> clickers = new ConcurrentSkipListMap<>();

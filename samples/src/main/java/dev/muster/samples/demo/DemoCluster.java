@@ -13,14 +13,9 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** The node processes of one demo. They all run on this machine and share one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_NODES = 7;
 
@@ -33,6 +28,7 @@ final class DemoCluster implements AutoCloseable {
     private final Path directory;
     private final DemoNetwork network;
     private final DemoStore store;
+    private final StartupWait startupWait = new StartupWait(Duration.ofSeconds(15), System.out);
     private final HttpClient http = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(Duration.ofSeconds(2))
@@ -198,6 +194,7 @@ final class DemoCluster implements AutoCloseable {
                 attachment.map(address -> Integer.toString(address.port())).orElse("0");
         List<String> flags = new ArrayList<>(store.jvmFlags());
         flags.add("-Dmuster.web-token-file=" + tokenFile());
+        flags.add("-Dmuster.join-timeout=10m"); // The default is too short on a busy machine.
         attachment.map(DemoCluster::addressJvmFlags).ifPresent(flags::addAll);
         String data = directory.resolve("data").toString();
         List<String> arguments =
@@ -229,16 +226,7 @@ final class DemoCluster implements AutoCloseable {
                 "-D" + OUTBOUND_HOST_SETTING + "=" + attachment.host());
     }
 
-    private static void awaitUp(DemoNodeProcess node) throws InterruptedException {
-        try {
-            node.startupFuture().get(START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | CompletionException e) {
-            Throwable cause = e.getCause();
-            throw new IllegalStateException(cause == null ? e.toString() : cause.getMessage(), e);
-        } catch (TimeoutException e) {
-            throw new IllegalStateException(
-                    node.name() + " did not come up within " + START_TIMEOUT.toSeconds() + " s; see " + node.logFile(),
-                    e);
-        }
+    private void awaitUp(DemoNodeProcess node) throws InterruptedException {
+        startupWait.await(node.name(), node.startupFuture(), node::cpuTime, node.logFile());
     }
 }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -65,6 +66,11 @@ final class DemoNodeProcess {
 
     long pid() {
         return jvm.process().pid();
+    }
+
+    /** Returns the processor time that the process has used, if the operating system reports it. */
+    Optional<Duration> cpuTime() {
+        return jvm.process().info().totalCpuDuration();
     }
 
     boolean isAlive() {

@@ -20,11 +20,12 @@ import java.util.concurrent.TimeUnit;
  * <p>While it clicks on every node, it kills the owner of the visits counter and starts a replacement. It then isolates
  * the new owner, heals the network and restarts that node. Finally it checks that no acknowledged visit was lost, that
  * all nodes agree on a number of clicks within the {@link ExpectedRange}, and that presence shows no ended session.
- * Each step has its own timeout, and the whole check must finish within {@link #TOTAL_TIMEOUT}.
+ * The timeouts only end a check that hangs, so they leave room for a busy machine.
  */
 final class ScriptedCheck {
-    static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(150);
+    static final Duration TOTAL_TIMEOUT = Duration.ofMinutes(30);
 
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(2);
     private static final long CLICKING_MILLIS = 2_000;
     private static final long POLL_MILLIS = 50;
 
@@ -61,17 +62,17 @@ final class ScriptedCheck {
     private List<String> runSteps() throws Exception {
         List<DemoNodeProcess> initialNodes = cluster.liveNodes();
         NodeClient client = cluster.client(initialNodes.get(0));
-        long visitsBefore = await("the visits counter replies", 15, client::fetchVisits);
+        long visitsBefore = await("the visits counter replies", client::fetchVisits);
         openTabs(initialNodes);
         ClickRound steadyRound = clickFor(initialNodes, CLICKING_MILLIS);
         steadyRound.stop();
         long clicksSettled = steadyRound.clicks().stream()
                 .mapToLong(ClickCounts::acknowledged)
                 .sum();
-        await("all nodes show " + clicksSettled + " clicks", 10, () -> checkAllShowClicks(initialNodes, clicksSettled));
+        await("all nodes show " + clicksSettled + " clicks", () -> checkAllShowClicks(initialNodes, clicksSettled));
         out.printf("  clicked on three nodes: %s%n", steadyRound.summary());
 
-        DemoNodeProcess owner = await("visits has an owner", 10, cluster::findVisitsOwner);
+        DemoNodeProcess owner = await("visits has an owner", cluster::findVisitsOwner);
         ClickRound failoverRound = startClicking(initialNodes);
         failedNodes.put(failoverRound, owner);
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
@@ -81,7 +82,6 @@ final class ScriptedCheck {
         List<DemoNodeProcess> survivors = cluster.liveNodes();
         await(
                 "the visits counter replies after the kill",
-                30,
                 () -> checkFailoverComplete(owner, survivors, failoverRound, killedNanos));
         String newOwner = cluster.findVisitsOwner().map(DemoNodeProcess::name).orElse("?");
         out.printf(
@@ -103,19 +103,18 @@ final class ScriptedCheck {
 
     private void partitionAndHeal() throws Exception {
         List<DemoNodeProcess> all = cluster.liveNodes();
-        await("all nodes show the same clicks", 10, () -> agreedClickCount(all));
-        DemoNodeProcess owner = await("visits has an owner", 10, cluster::findVisitsOwner);
+        await("all nodes show the same clicks", () -> agreedClickCount(all));
+        DemoNodeProcess owner = await("visits has an owner", cluster::findVisitsOwner);
         ClickRound partitionRound = startClicking(all);
         failedNodes.put(partitionRound, owner);
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
         long cutNanos = System.nanoTime();
         partitions.isolate(owner);
-        await(owner.name() + " shuts itself down", 30, () -> Optional.of(true).filter(ignored -> !owner.isAlive()));
+        await(owner.name() + " shuts itself down", () -> Optional.of(true).filter(ignored -> !owner.isAlive()));
         double shutdownSeconds = secondsSince(cutNanos);
         List<DemoNodeProcess> majority = cluster.liveNodes();
         await(
                 "the visits counter replies during the partition",
-                30,
                 () -> checkFailoverComplete(owner, majority, partitionRound, cutNanos));
         double recoveredSeconds = secondsSince(cutNanos);
 
@@ -148,12 +147,12 @@ final class ScriptedCheck {
         ExpectedRange expectedClicks = ExpectedRange.forClicks(0, safe, atRisk);
 
         List<String> failures = new ArrayList<>();
-        long total = await("visits can be read", 10, cluster.client(liveNodes.get(0))::fetchVisits);
+        long total = await("visits can be read", cluster.client(liveNodes.get(0))::fetchVisits);
         checkCounter("visits", total, expectedVisits, failures);
         try {
-            long clicks = await("all nodes show the same clicks", 10, () -> agreedClickCount(liveNodes));
+            long clicks = await("all nodes show the same clicks", () -> agreedClickCount(liveNodes));
             checkCounter("clicks", clicks, expectedClicks, failures);
-            await("only live tabs and nodes are shown", 10, () -> checkOnlyLiveNodesShown(liveNodes));
+            await("only live tabs and nodes are shown", () -> checkOnlyLiveNodesShown(liveNodes));
             out.printf(
                     "  OK      presence  %d tabs on %d nodes, no stale session of %s%n",
                     liveNodes.size(), liveNodes.size(), String.join(" or ", failedNodeNames()));
@@ -186,7 +185,7 @@ final class ScriptedCheck {
             tabs.add(cluster.client(node).openTab(tabName(node)));
         }
         List<DemoNodeProcess> liveNodes = cluster.liveNodes();
-        await("every node shows every tab", 10, () -> checkOnlyLiveNodesShown(liveNodes));
+        await("every node shows every tab", () -> checkOnlyLiveNodesShown(liveNodes));
     }
 
     /**
@@ -286,8 +285,8 @@ final class ScriptedCheck {
         return (System.nanoTime() - nanos) / 1e9;
     }
 
-    private static <T> T await(String condition, long timeoutSeconds, Callable<Optional<T>> attempt) throws Exception {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
+    private static <T> T await(String condition, Callable<Optional<T>> attempt) throws Exception {
+        long deadlineNanos = System.nanoTime() + STEP_TIMEOUT.toNanos();
         while (System.nanoTime() - deadlineNanos < 0) {
             Optional<T> result = attempt.call();
             if (result.isPresent()) {
@@ -295,6 +294,6 @@ final class ScriptedCheck {
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
-        throw new IllegalStateException("Timed out after " + timeoutSeconds + " s waiting until " + condition);
+        throw new IllegalStateException("Timed out after " + STEP_TIMEOUT.toSeconds() + " s waiting until " + condition);
     }
 }

@@ -69,6 +69,26 @@ class LaunchScriptTest {
         assertThat(result.text().lines()).singleElement().asString().contains("it does not contain bin/java");
     }
 
+    @Test
+    void a_build_shows_its_progress_and_only_the_errors_of_a_failure() throws Exception {
+        Path script = Files.copy(SCRIPT, home.resolve("muster"));
+        Path maven = Files.writeString(home.resolve("mvnw"), """
+                #!/bin/sh
+                echo '[INFO] Building Muster Replicated Data 0.1.0-SNAPSHOT       [5/9]'
+                echo '[INFO] Compiling 80 source files'
+                echo '[ERROR] Counter.java:[3,1] illegal start of type'
+                exit 1
+                """);
+        assertThat(maven.toFile().setExecutable(true)).isTrue();
+
+        Result result = run(script, Map.of(), "demo");
+
+        assertThat(result.exitCode()).isEqualTo(2);
+        assertThat(result.text())
+                .containsSubsequence("[5/9] Muster Replicated Data\n", "illegal start of type", "the build failed")
+                .doesNotContain("Compiling");
+    }
+
     private void fakeJava(String versionLine) throws IOException {
         Path java = Files.createDirectories(home.resolve("bin")).resolve("java");
         Files.writeString(java, "#!/bin/sh\necho \"" + versionLine + "\" >&2\n");
@@ -76,7 +96,11 @@ class LaunchScriptTest {
     }
 
     private static Result muster(Map<String, String> environment, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of("sh", SCRIPT.toString()));
+        return run(SCRIPT, environment, arguments);
+    }
+
+    private static Result run(Path script, Map<String, String> environment, String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of("sh", script.toString()));
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);

@@ -1,8 +1,11 @@
-package dev.muster.benchmarks.tests;
+package dev.muster.build;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -12,7 +15,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,10 +27,11 @@ import javax.xml.stream.XMLStreamReader;
 
 /**
  * Reads the Surefire and Failsafe reports of a build and prints the slowest tests, the tests that passed only on a
- * rerun, and the skipped tests with their reasons. The last module of the build runs it. It depends only on the JDK, so
- * {@code .ci/run} can run it from source after a failed build.
+ * rerun, and the skipped tests with their reasons. Maven runs it early in the build, and it prints when Maven exits, so
+ * the summary comes last in whatever order the modules finish, and also after a failure.
  *
- * <p>With {@code --require-smoke-tests} it instead checks that no integration test was skipped, for whatever reason.
+ * <p>With {@code --require-smoke-tests} it instead checks at once that no integration test was skipped, for whatever
+ * reason.
  */
 public final class TestSummary {
     private static final int SLOWEST_COUNT = 10;
@@ -51,7 +57,7 @@ public final class TestSummary {
     private TestSummary() {}
 
     /**
-     * Prints the summary.
+     * Prints the summary when this JVM exits.
      *
      * @param arguments the checkout directory; the start time of the build in ISO 8601, so that older reports are
      *     ignored; and optionally {@code --require-smoke-tests}
@@ -61,10 +67,23 @@ public final class TestSummary {
         Instant buildStart = arguments.length > 1 ? Instant.parse(arguments[1]) : Instant.EPOCH;
         Path root = Path.of(arguments.length > 0 ? arguments[0] : ".");
         if (!List.of(arguments).contains(REQUIRE_SMOKE_TESTS)) {
-            print(root, buildStart, System.out);
+            printAtExit(root, buildStart);
         } else if (!checkSmokeTests(root, buildStart, System.out)) {
             System.exit(1);
         }
+    }
+
+    private static void printAtExit(Path root, Instant buildStart) {
+        // Maven closes this class loader and replaces System.out before it exits.
+        Class<?>[] unused = TestSummary.class.getNestMembers();
+        PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, Charset.defaultCharset());
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            try {
+                print(root, buildStart, out);
+            } catch (IOException e) {
+                out.println("Failed to summarize the tests: " + e.getMessage());
+            }
+        }));
     }
 
     /** Returns whether integration tests ran and none was skipped. Otherwise prints what is missing. */
@@ -197,13 +216,17 @@ public final class TestSummary {
                 .forEach(test ->
                         out.printf(Locale.ROOT, "  %6.1f s  %s%s%n", test.seconds(), test.suite(), test.name()));
         Map<String, String> flaky = new TreeMap<>();
-        Map<String, String> skipped = new TreeMap<>();
+        Map<String, SortedSet<String>> skippedSuites = new TreeMap<>();
         for (TestResult test : results) {
             test.flaky().ifPresent(reason -> flaky.put(test.suite() + test.name(), reason));
-            test.skipped().ifPresent(reason -> skipped.putIfAbsent(test.suite(), reason));
+            test.skipped().ifPresent(reason -> skippedSuites.computeIfAbsent(reason, key -> new TreeSet<>()).add(test.suite()));
         }
         printSection(out, "Flaky: these tests failed and then passed on a rerun. Fix them:", flaky);
-        printSection(out, "Skipped, fully or in part:", skipped);
+        skippedSuites.forEach((reason, suites) -> {
+            out.println("Skipped, fully or in part: " + reason);
+            suites.forEach(suite -> out.println("  " + suite));
+        });
+        out.println("Tests that are tagged slow or chaos run only with -Pslow or -Pchaos; see CONTRIBUTING.md.");
     }
 
     private static void printSection(PrintStream out, String title, Map<String, String> reasons) {

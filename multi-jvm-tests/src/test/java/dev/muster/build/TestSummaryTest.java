@@ -1,4 +1,4 @@
-package dev.muster.benchmarks.tests;
+package dev.muster.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TestSummaryTest {
     private static final Instant BEGIN = Instant.parse("2020-01-01T10:00:00Z");
+    private static final String TAGGED_TESTS_HINT =
+            "Tests that are tagged slow or chaos run only with -Pslow or -Pchaos; see CONTRIBUTING.md.";
 
     @TempDir
     private Path root;
@@ -52,9 +54,13 @@ class TestSummaryTest {
                         "Flaky: these tests failed and then passed on a rerun. Fix them:",
                         "  store/server  CIT.thrown: no reason was given",
                         "  swim  B.late: expected: 1 but was: 2",
-                        "Skipped, fully or in part:",
-                        "  store/server  CIT: there is no nft",
-                        "  store/server  DIT: no disk");
+                        "Skipped, fully or in part: no disk",
+                        "  store/server  DIT",
+                        "Skipped, fully or in part: no other disk",
+                        "  store/server  DIT",
+                        "Skipped, fully or in part: there is no nft",
+                        "  store/server  CIT",
+                        TAGGED_TESTS_HINT);
     }
 
     @Test
@@ -63,7 +69,7 @@ class TestSummaryTest {
                 report("swim/target/surefire-reports", "TEST-a.Gone.xml", "<testcase name='old' classname='a.Gone'/>");
         Files.setLastModifiedTime(old, FileTime.from(BEGIN.minus(Duration.ofSeconds(1))));
 
-        assertThat(printed()).isEqualToIgnoringNewLines("The slowest tests:");
+        assertThat(printed().lines()).containsExactly("The slowest tests:", TAGGED_TESTS_HINT);
     }
 
     @Test
