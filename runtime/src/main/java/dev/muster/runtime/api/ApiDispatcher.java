@@ -18,7 +18,6 @@ import dev.muster.sharding.foundation.observation.Tracer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -270,8 +269,7 @@ public final class ApiDispatcher implements AutoCloseable {
         access.authorize(new ApiCall(
                 node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
         if (target.isWatch()) {
-            return respondWith(ApiResponse.stream(
-                    Objects.requireNonNull(operation.watchEncoding()).eventsOf(receiver.watch(request))));
+            return respondWith(ApiResponse.stream(operation.watchEncoding().eventsOf(receiver.watch(request))));
         }
         Tracer.Parent parent = call.parent().get();
         Supplier<CompletionStage<Object>> ask;

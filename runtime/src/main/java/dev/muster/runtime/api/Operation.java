@@ -12,12 +12,13 @@ import dev.muster.sharding.spi.WorkflowRuntime;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One exposed version of a request.
  *
- * @param isWatchable whether the request is exposed as a query
+ * @param watchEncodings the encodings that all watches share; empty unless the request is exposed as a query
  * @param rejectionStatuses the statuses that the application has given to the codes of rejections
  * @param isRepeatableWait whether this is a wait for a workflow with an idempotency key. Its timeout is that of one
  *     attempt, so it must not end with a rejection, which is final for the key
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 record Operation(
         Class<?> type,
         RequestJson json,
-        boolean isWatchable,
+        Map<ApiProblem.Effects, EventEncoding> watchEncodings,
         ApiProblem.Effects effects,
         Map<String, Integer> rejectionStatuses,
         boolean isRepeatableWait) {
@@ -40,10 +41,26 @@ record Operation(
         return new Operation(
                 exposure.type(),
                 json,
-                exposure.isQuery(),
+                exposure.isQuery() ? createWatchEncodings(json, rejectionStatuses) : Map.of(),
                 onlyReads ? ApiProblem.Effects.NONE : ApiProblem.Effects.POSSIBLE,
                 rejectionStatuses,
                 false);
+    }
+
+    private static Map<ApiProblem.Effects, EventEncoding> createWatchEncodings(
+            RequestJson json, Map<String, Integer> rejectionStatuses) {
+        EventEncoding stated = new EventEncoding(
+                reply -> new String(json.writeReply(reply), StandardCharsets.UTF_8),
+                failure -> ApiProblem.ofSent(failure, ApiProblem.Effects.NONE, rejectionStatuses)
+                        .toJson());
+        EventEncoding unstated = stated.withFailuresAs(
+                failure -> ApiProblem.ofSent(failure, ApiProblem.Effects.NONE_UNSTATED, rejectionStatuses)
+                        .toJson());
+        return Map.of(ApiProblem.Effects.NONE, stated, ApiProblem.Effects.NONE_UNSTATED, unstated);
+    }
+
+    boolean isWatchable() {
+        return !watchEncodings.isEmpty();
     }
 
     /**
@@ -59,17 +76,15 @@ record Operation(
         return new Operation(
                 type,
                 json,
-                isWatchable,
+                watchEncodings,
                 acceptsProblems ? ApiProblem.Effects.NONE : ApiProblem.Effects.NONE_UNSTATED,
                 rejectionStatuses,
-                !isWatchable && caller.header(Idempotency.KEY_HEADER).isPresent());
+                !isWatchable() && caller.header(Idempotency.KEY_HEADER).isPresent());
     }
 
     /** Returns the encoding of a watch's events. */
     EventEncoding watchEncoding() {
-        return new EventEncoding(
-                reply -> new String(json.writeReply(reply), StandardCharsets.UTF_8),
-                failure -> toProblem(failure).toJson());
+        return Objects.requireNonNull(watchEncodings.get(effects));
     }
 
     /** Returns the JSON of the query in the URL of a watch. */

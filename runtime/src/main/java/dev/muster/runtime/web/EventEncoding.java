@@ -7,7 +7,12 @@ import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.slf4j.Logger;
 
-/** Converts the elements and the failure of a subscription to server-sent events. Thread safe. */
+/**
+ * Converts the elements and the failure of a subscription to server-sent events. Thread safe.
+ *
+ * <p>All clients of a source must use the same instance. Otherwise each gets its own copy of a large event, and those
+ * copies exhaust the memory for unsent responses.
+ */
 public final class EventEncoding {
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
 
@@ -18,15 +23,28 @@ public final class EventEncoding {
     private final Function<Throwable, String> failureToJson;
 
     /** All subscribers on a node get the same objects, so each is encoded once. */
-    private final WeakIdentityCache<ServerSentEvent> encodedElements = new WeakIdentityCache<>();
+    private final WeakIdentityCache<ServerSentEvent> encodedElements;
 
     /** They also get the same exception, so each is logged once. */
     private final WeakIdentityCache<String> encodedFailures = new WeakIdentityCache<>();
 
     /** Creates an encoding from two functions that each return one line of JSON. */
     public EventEncoding(Function<Object, String> valueToJson, Function<Throwable, String> failureToJson) {
+        this(valueToJson, failureToJson, new WeakIdentityCache<>());
+    }
+
+    private EventEncoding(
+            Function<Object, String> valueToJson,
+            Function<Throwable, String> failureToJson,
+            WeakIdentityCache<ServerSentEvent> encodedElements) {
         this.valueToJson = valueToJson;
         this.failureToJson = failureToJson;
+        this.encodedElements = encodedElements;
+    }
+
+    /** Returns an encoding that shares the encoded elements of this one, and describes failures differently. */
+    public EventEncoding withFailuresAs(Function<Throwable, String> otherFailureToJson) {
+        return new EventEncoding(valueToJson, otherFailureToJson, encodedElements);
     }
 
     /** Returns the events for a watch in this encoding. */

@@ -4,9 +4,12 @@ import static dev.muster.runtime.api.RawClient.head;
 import static dev.muster.runtime.api.RawClient.post;
 import static dev.muster.runtime.api.RawClient.watch;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
+import dev.muster.runtime.live.Recorder;
+import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
@@ -224,6 +227,31 @@ class ApiServerTest {
                 .join();
 
         assertThat(client.readUntil("data: ")).isEqualTo("5");
+    }
+
+    /** A copy for each client would exhaust the memory for unsent responses, and clients would be disconnected. */
+    @Test
+    void all_watchers_of_a_reply_share_one_encoded_event() {
+        List<Recorder<ServerSentEvent>> watchers = Stream.of("*/*", "*/*", "application/problem+json")
+                .map(accepted -> new ApiRequest(
+                        "GET",
+                        "/entities/Counter/shared/Repeat/watch",
+                        "request=%7B%22text%22:%22x%22,%22times%22:3%7D",
+                        ShopApi.caller("Accept", accepted),
+                        new byte[0]))
+                .map(request ->
+                        ShopApi.send(node.apiHandler().orElseThrow(), request).join())
+                .map(response -> Recorder.of(response.events().open(null), 2))
+                .toList();
+
+        await().atMost(ShopApi.PATIENCE)
+                .until(() -> watchers.stream().allMatch(watcher -> watcher.elements.size() == 2));
+        watchers.forEach(watcher -> watcher.subscription.cancel());
+
+        ServerSentEvent first = watchers.get(0).elements.get(1);
+        assertThat(first.data()).isEqualTo("\"0xxx\"");
+        assertThat(watchers)
+                .allSatisfy(watcher -> assertThat(watcher.elements.get(1)).isSameAs(first));
     }
 
     @Test
