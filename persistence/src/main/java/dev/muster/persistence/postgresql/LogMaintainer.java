@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps the event log up to date, and wakes this node's readers when it has grown. Thread safe.
  *
  * <p>A committed event gets its position only when some node polls. A node polls with one statement for all of its
- * readers: soon after its own commits to a type that they wait for, every 100 ms while readers wait and events are being stored (see
- * {@link CommitNotices}), and otherwise once a second. Each poll also checks that the server has not lost this node's
- * writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails behind a pooler.
+ * readers: soon after its own commits to a type that they wait for, every 100 ms while readers wait and other nodes
+ * store events (see {@link CommitNotices}), and otherwise once a second. Each poll also checks that the server has not
+ * lost this node's writes. LISTEN is not used, because notifying commits take turns on one lock, and because it fails
+ * behind a pooler.
  */
 final class LogMaintainer {
     private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(10);
@@ -64,7 +66,7 @@ final class LogMaintainer {
     private final ClosePolling closePolling = new ClosePolling(System::nanoTime);
     private final List<Waiter> waiters = new ArrayList<>();
 
-    /** The logs that may have grown since the last poll began. A reader that waits for one makes the next poll urgent. */
+    /** The logs that may have grown since their last poll began. A reader that waits for one makes the next poll urgent. */
     private final Set<String> grownLogs = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong sweepCredit = new AtomicLong();
@@ -111,7 +113,7 @@ final class LogMaintainer {
         return whenBeyond(entityType + STATES_SUFFIX, position);
     }
 
-    /** Polls more often for a while, because a reader that needs low latency has found changes. */
+    /** Is called when a reader that needs low latency has found changes. Shortens the polls for other nodes' commits. */
     void pollClosely() {
         closePolling.extend();
         schedulePoll();
@@ -126,7 +128,7 @@ final class LogMaintainer {
     }
 
     private void onCommitted(String log) {
-        notices.onCommitted();
+        notices.notifyPeers();
         if (!grownLogs.contains(log)) {
             grownLogs.add(log);
             schedulePoll();
@@ -169,7 +171,8 @@ final class LogMaintainer {
 
     private synchronized void schedulePoll() {
         boolean isUrgent = waiters.stream().anyMatch(waiter -> grownLogs.contains(waiter.entityType()));
-        Duration whileWaiting = isUrgent ? MIN_POLL_INTERVAL : closePolling.shorten(notices.pollInterval());
+        Duration regular = notices.isQuiet() ? IDLE_POLL_INTERVAL : closePolling.shorten(notices.pollInterval());
+        Duration whileWaiting = isUrgent ? MIN_POLL_INTERVAL : regular;
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 
@@ -183,14 +186,19 @@ final class LogMaintainer {
 
     private void poll(long dueNanos) {
         List<String> types;
+        List<String> presumedUnchanged = new ArrayList<>();
         synchronized (this) {
             if (nextPollNanos == null || nextPollNanos != dueNanos) {
                 return;
             }
             nextPollNanos = null;
             isPolling = true;
-            grownLogs.clear();
             types = waiters.stream().map(Waiter::entityType).distinct().toList();
+            for (String type : types) {
+                if (!grownLogs.remove(type)) {
+                    presumedUnchanged.add(type);
+                }
+            }
         }
         CompletableFuture<?> unused = advance(types).whenComplete((progress, failure) -> {
             if (progress == null) {
@@ -199,18 +207,20 @@ final class LogMaintainer {
                 stalls.onPolled(progress.hasBacklog());
             }
             Map<String, Long> positions = progress == null ? Map.of() : progress.lastPositions();
-            onPolled(progress)
+            onPolled(progress, presumedUnchanged)
                     .forEach(waiter -> waiter.wakeup().complete(positions.getOrDefault(waiter.entityType(), 0L)));
         });
     }
 
-    /** Returns the readers to wake. */
-    private synchronized List<Waiter> onPolled(@Nullable Progress progress) {
+    /** Returns the readers to wake. If a log has grown unexpectedly, another node or process is storing events. */
+    private synchronized List<Waiter> onPolled(@Nullable Progress progress, List<String> presumedUnchanged) {
         isPolling = false;
         lastPollNanos = System.nanoTime();
         if (progress == null
                 || progress.hasBacklog()
-                || !progress.lastPositions().equals(lastPositions)) {
+                || presumedUnchanged.stream()
+                        .anyMatch(
+                                type -> !Objects.equals(progress.lastPositions().get(type), lastPositions.get(type)))) {
             notices.markActive();
         }
         lastPositions = progress == null ? Map.of() : progress.lastPositions();

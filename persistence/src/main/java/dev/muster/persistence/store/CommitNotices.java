@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the event log poll less often while no member of the cluster stores events. Thread safe.
  *
- * <p>A node sends the others a notice after a commit, at most every two seconds, and the log is quiet five seconds after
- * the last notice. A quiet log is still polled, so a lost notice delays events by at most {@link #QUIET_POLL_INTERVAL}.
+ * <p>A node sends the others a notice after a commit, at most every two seconds. The log is quiet until the first notice,
+ * and again five seconds after the last one. A quiet log is still polled, so a lost notice delays events by at most {@link #QUIET_POLL_INTERVAL}.
  * The log is never quiet unless all members send notices, nor in an actor system that is not a Muster node.
  */
 public final class CommitNotices implements Extension {
@@ -41,8 +41,8 @@ public final class CommitNotices implements Extension {
 
     public CommitNotices(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
-        this.lastActiveNanos = nanoClock.getAsLong();
-        this.lastSentNanos = new AtomicLong(lastActiveNanos - NOTICE_INTERVAL_NANOS);
+        this.lastActiveNanos = nanoClock.getAsLong() - QUIET_AFTER_NANOS;
+        this.lastSentNanos = new AtomicLong(nanoClock.getAsLong() - NOTICE_INTERVAL_NANOS);
     }
 
     public static CommitNotices of(ClassicActorSystemProvider system) {
@@ -60,24 +60,37 @@ public final class CommitNotices implements Extension {
 
     /** Returns how often to poll the log while readers wait. */
     public Duration pollInterval() {
-        Peers cluster = peers;
-        boolean isQuiet = nanoClock.getAsLong() - lastActiveNanos >= QUIET_AFTER_NANOS
-                && cluster != null
-                && cluster.allSendNotices();
-        return isQuiet ? QUIET_POLL_INTERVAL : ACTIVE_POLL_INTERVAL;
+        return isQuiet() ? QUIET_POLL_INTERVAL : ACTIVE_POLL_INTERVAL;
     }
 
-    /** Is called after this node has added to the log. */
+    public boolean isQuiet() {
+        Peers cluster = peers;
+        return nanoClock.getAsLong() - lastActiveNanos >= QUIET_AFTER_NANOS
+                && cluster != null
+                && cluster.allSendNotices();
+    }
+
+    /** Is called after this node has added to a log whose readers find that commit by the regular polls. */
     public void onCommitted() {
+        if (notifyPeers()) {
+            onNotice();
+        }
+    }
+
+    /**
+     * Is called after this node has added to a log that wakes its own readers, and so can stay quiet on this node.
+     * Returns whether a notice was due.
+     */
+    public boolean notifyPeers() {
         long nowNanos = nanoClock.getAsLong();
         long sentNanos = lastSentNanos.get();
-        if (nowNanos - sentNanos >= NOTICE_INTERVAL_NANOS && lastSentNanos.compareAndSet(sentNanos, nowNanos)) {
-            onNotice();
-            Peers cluster = peers;
-            if (cluster != null) {
-                cluster.sendNotice();
-            }
+        boolean isDue =
+                nowNanos - sentNanos >= NOTICE_INTERVAL_NANOS && lastSentNanos.compareAndSet(sentNanos, nowNanos);
+        Peers cluster = peers;
+        if (isDue && cluster != null) {
+            cluster.sendNotice();
         }
+        return isDue;
     }
 
     public void onNotice() {

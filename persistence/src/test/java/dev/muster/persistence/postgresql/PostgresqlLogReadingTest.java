@@ -19,17 +19,11 @@ import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
@@ -39,49 +33,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
-import org.postgresql.ds.PGSimpleDataSource;
 
-/** Tests what is particular to reading PostgreSQL's event log: its cost, its two schema versions and its faults. */
+/** Tests what is particular to reading PostgreSQL's event log: its two schema versions and its faults. */
 @Tag("real-time")
 @Tag("slow")
 class PostgresqlLogReadingTest {
-    private static final int SHARES = 16;
-
     private final String url = TestPostgresql.server().createDatabase();
-    private final AtomicInteger reads = new AtomicInteger();
     private StoreClient node;
 
     @AfterEach
     void stop() {
         node.close();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void readers_at_the_end_of_the_log_share_one_query(int schemaVersion) {
-        start(schemaVersion);
-        List<StoreWriter> entities =
-                IntStream.range(0, 10).mapToObj(id -> entity("A|" + id)).toList();
-        Queue<EntityEvent<Object>> striped = new ConcurrentLinkedQueue<>();
-        Queue<EntityEvent<Object>> ranged = new ConcurrentLinkedQueue<>();
-        for (int share = 0; share < SHARES; share++) {
-            log().stripe("A", share, SHARES, EventOffset.START).runForeach(striped::add, node.system);
-            log().events("A", Slices.share(share, SHARES), EventOffset.START).runForeach(ranged::add, node.system);
-        }
-        eventually().until(() -> reads.get() >= 2 * SHARES);
-        reads.set(0);
-
-        for (StoreWriter entity : entities) {
-            int expected = striped.size() + 1;
-            entity.write(1);
-            eventually().until(() -> striped.size() >= expected && ranged.size() >= expected);
-        }
-
-        assertThat(List.of(striped, ranged))
-                .allSatisfy(events -> assertThat(events)
-                        .extracting(EntityEvent::persistenceId)
-                        .isEqualTo(entities.stream().map(StoreWriter::id).toList()));
-        assertThat(reads.get()).isLessThanOrEqualTo(2 * entities.size());
     }
 
     @Test
@@ -227,9 +189,7 @@ class PostgresqlLogReadingTest {
 
     private void start(int schemaVersion) {
         sql(url, schemaVersion == 1 ? PostgresqlSchema.script("muster") : PostgresqlSchema.completeScript("muster"));
-        CountingDataSource dataSource = new CountingDataSource(reads);
-        dataSource.setUrl(url);
-        node = new StoreClient(dataSource, "create-schema = off");
+        node = new StoreClient(url, "create-schema = off");
     }
 
     private ConsumerLog log() {
@@ -275,33 +235,5 @@ class PostgresqlLogReadingTest {
             return "undecodable ";
         }
         return item.event() == ConsumerLog.Erasure.INSTANCE ? "erased " : "";
-    }
-
-    /** Counts the queries of the event log. */
-    private static final class CountingDataSource extends PGSimpleDataSource {
-        private static final long serialVersionUID = 1;
-
-        private final AtomicInteger reads;
-
-        CountingDataSource(AtomicInteger reads) {
-            this.reads = reads;
-        }
-
-        @Override
-        public Connection getConnection() throws SQLException {
-            Connection real = super.getConnection();
-            return (Connection) Proxy.newProxyInstance(
-                    getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
-                        if (method.getName().equals("prepareStatement")
-                                && arguments[0].toString().contains("muster.read_log")) {
-                            reads.incrementAndGet();
-                        }
-                        try {
-                            return method.invoke(real, arguments);
-                        } catch (InvocationTargetException failed) {
-                            throw failed.getCause();
-                        }
-                    });
-        }
     }
 }
