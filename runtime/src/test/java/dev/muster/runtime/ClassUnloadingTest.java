@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Gives an application a class loader of its own, as a redeployment or a restart by Spring DevTools does. */
-@Tag("slow")
 @Tag("real-time")
 class ClassUnloadingTest {
     @TempDir
@@ -51,10 +50,17 @@ class ClassUnloadingTest {
     public record OnNode(Path data) implements Callable<Object> {
         @Override
         public Object call() throws IOException {
+            View<Account.Added> balances = View.ofEvents(
+                            "balances",
+                            Account.class,
+                            Account.Added.class,
+                            (id, balance) -> Optional.of(new Account.Added(balance.cents())))
+                    .index(Account.Added::cents);
             try (Node node = Node.named("unloading")
                             .data(data)
                             .topics()
                             .entity(Account.class, Account::new)
+                            .view(balances)
                             .start();
                     JsonGenerator json = new JsonFactory().createGenerator(Writer.nullWriter())) {
                 node.topic("events", Account.Added.class).publish(new Account.Added(1));
@@ -139,7 +145,7 @@ class ClassUnloadingTest {
     }
 
     private static void awaitCollected(WeakReference<ClassLoader> loader) {
-        await().pollInterval(Duration.ofSeconds(1))
+        await().pollInterval(Duration.ofMillis(250))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> {
                     System.gc();

@@ -40,8 +40,9 @@ import org.slf4j.Logger;
  * <p><b>Closing.</b> A node's instance closes after the actor system has terminated and run its termination callbacks,
  * in which the stores finish their writes. Closing ends the timer thread and all idle threads, and the others end as
  * soon as they run out of work. It neither interrupts nor rejects a task, and delays still end on time, so that every
- * future completes. A component whose work must stop at a certain step of the shutdown shuts its pool down itself, and
- * one that loops on a thread of its own ends that loop.
+ * future completes. A pending task keeps the closed node and the application's class loader reachable, so background work
+ * uses {@link #delayedUnlessClosed}. A component whose work must stop at a certain step of the shutdown shuts its pool
+ * down itself, and one that loops on a thread of its own ends that loop.
  *
  * <p>Thread safe.
  */
@@ -211,12 +212,25 @@ public final class NodeThreads implements Extension, AutoCloseable {
         return task -> schedule(delay, executor, task);
     }
 
+    /** Like {@link #delayed(Duration)}, for background work that no caller waits for. Closing drops its tasks. */
+    public Executor delayedUnlessClosed(Duration delay) {
+        return delayedUnlessClosed(delay, timerTasks);
+    }
+
+    /** Like {@link #delayedUnlessClosed(Duration)}, but runs the tasks on {@code executor}. */
+    public Executor delayedUnlessClosed(Duration delay, Executor executor) {
+        return task -> runWhenDue(timer.newAlarm(delay, /* survivesClose= */ false), executor, task);
+    }
+
     /**
      * Runs a task on {@code executor} after a delay. If the executor rejects the task or would run it on the timer's
      * thread, the pool for timer tasks runs it.
      */
     public ScheduledTask schedule(Duration delay, Executor executor, Runnable task) {
-        CompletableFuture<Boolean> alarm = timer.newAlarm(delay);
+        return runWhenDue(timer.newAlarm(delay, /* survivesClose= */ true), executor, task);
+    }
+
+    private ScheduledTask runWhenDue(CompletableFuture<Boolean> alarm, Executor executor, Runnable task) {
         Future<?> unused = alarm.thenAccept(isDue -> {
             if (isDue) {
                 handOff(executor, task);
@@ -226,10 +240,10 @@ public final class NodeThreads implements Extension, AutoCloseable {
         return () -> alarm.complete(false);
     }
 
-    /** Runs a task with {@code interval} between the runs, even if it throws, until the returned handle is canceled. */
+    /** Runs a task with {@code interval} between the runs, even if it throws, until it is canceled or this instance closes. */
     public Future<?> repeat(Duration interval, Runnable task) {
         CompletableFuture<Void> handle = new CompletableFuture<>();
-        repeatUntil(handle, delayed(interval), task);
+        repeatUntil(handle, delayedUnlessClosed(interval), task);
         return handle;
     }
 

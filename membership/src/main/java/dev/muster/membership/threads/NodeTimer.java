@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
  * Completes futures after a delay, on one thread that runs only while it has something to wait for.
  *
  * <p>Closing passes the pending delays to the timer that the JDK shares among all {@link CompletableFuture}s. Dropping
- * them would leave callers waiting forever, and ending them early would cut short a wait for a lease to expire. Thread
- * safe.
+ * them would leave callers waiting forever, and ending them early would cut short a wait for a lease to expire. Only the
+ * alarms of background work, which no caller waits for, are dropped. Thread safe.
  */
 final class NodeTimer {
-    private record Alarm(CompletableFuture<Boolean> due, long deadlineNanos) {}
+    private record Alarm(CompletableFuture<Boolean> due, long deadlineNanos, boolean survivesClose) {}
 
     private final ScheduledThreadPoolExecutor scheduler;
     private final Set<Alarm> pending = ConcurrentHashMap.newKeySet();
@@ -31,9 +31,9 @@ final class NodeTimer {
     }
 
     /** Returns a future that completes with true on the timer's thread. Completing it earlier releases the alarm. */
-    CompletableFuture<Boolean> newAlarm(Duration delay) {
+    CompletableFuture<Boolean> newAlarm(Duration delay, boolean survivesClose) {
         long delayNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(delay));
-        Alarm alarm = new Alarm(new CompletableFuture<>(), System.nanoTime() + delayNanos);
+        Alarm alarm = new Alarm(new CompletableFuture<>(), System.nanoTime() + delayNanos, survivesClose);
         // This comes first, so that a concurrent close() either finds the alarm or causes the rejection below.
         pending.add(alarm);
         try {
@@ -59,7 +59,7 @@ final class NodeTimer {
     }
 
     private void passToJdkTimer(Alarm alarm) {
-        if (pending.remove(alarm)) {
+        if (pending.remove(alarm) && alarm.survivesClose()) {
             Future<?> unused = alarm.due()
                     .completeOnTimeout(true, alarm.deadlineNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
         }

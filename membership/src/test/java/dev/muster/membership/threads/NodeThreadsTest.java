@@ -167,6 +167,19 @@ class NodeThreadsTest {
     }
 
     @Test
+    void background_work_that_is_pending_at_close_or_scheduled_later_is_dropped() {
+        AtomicInteger runs = new AtomicInteger();
+        Executor background = threads.delayedUnlessClosed(Duration.ofSeconds(1), Runnable::run);
+        background.execute(runs::incrementAndGet);
+
+        threads.close();
+        background.execute(runs::incrementAndGet);
+
+        assertTimesOut(threads.orTimeout(new CompletableFuture<>(), Duration.ofMillis(1100)));
+        assertThat(runs).hasValue(0);
+    }
+
+    @Test
     void a_timeout_that_is_set_after_close_fires() {
         threads.close();
 

@@ -73,7 +73,7 @@ public final class ErasureJobs implements AutoCloseable {
 
     /** Runs a job after a delay, and again after each delay that it returns. Logs the first of a series of failures. */
     private void repeat(String purpose, Duration delay, boolean isFailing, Supplier<CompletableFuture<Duration>> job) {
-        NodeThreads.of(system).delayed(delay).execute(() -> {
+        NodeThreads.of(system).delayedUnlessClosed(delay).execute(() -> {
             if (!isClosed) {
                 Future<?> unused = CompletableFuture.completedFuture(true)
                         .thenCompose(due -> job.get())

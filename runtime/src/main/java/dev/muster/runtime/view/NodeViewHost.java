@@ -100,7 +100,7 @@ final class NodeViewHost implements ViewHost {
 
     @Override
     public void schedule(Duration delay, Runnable task) {
-        threads.delayed(delay, executor()).execute(task);
+        threads.delayedUnlessClosed(delay, executor()).execute(task);
     }
 
     @Override

@@ -35,7 +35,7 @@ interface ViewHost {
     /** Runs the application's callbacks and subscribers, which may block. */
     Executor callbackThreads();
 
-    /** Runs a task on the {@link #executor} after a delay. */
+    /** Runs a task on the {@link #executor} after a delay, unless the node has stopped by then. */
     void schedule(Duration delay, Runnable task);
 
     /** Completes, on the {@link #executor}, when it is worth reading a table again. */
