@@ -1,6 +1,7 @@
 package dev.muster.runtime.http;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.runtime.memory.RequestBodies;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -68,7 +69,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = OneLineLogger.of(HttpServer.class);
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long FIRST_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final Backoff PROBE_BACKOFF = Backoff.between(Duration.ofMillis(250), Duration.ofSeconds(64));
     private static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** Netty copies what it is given to direct memory, so a large body is written in parts. */
@@ -387,7 +388,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
             case READING ->
                 isOverLimit ? LINGER_NANOS : settings.requestTimeout().toNanos();
             case HANDLING ->
-                isInputHidden && encoder.hasNextInAdvance() ? FIRST_PROBE_NANOS << encoder.sentInAdvance() : NO_LIMIT;
+                isInputHidden && encoder.hasNextInAdvance()
+                        ? PROBE_BACKOFF.delayNanos(encoder.sentInAdvance() + 1)
+                        : NO_LIMIT;
             case WRITING -> settings.responseTimeout().toNanos();
             case STREAMING -> NO_LIMIT;
             case CLOSING -> LINGER_NANOS;

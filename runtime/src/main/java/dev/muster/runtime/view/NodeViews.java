@@ -4,6 +4,7 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.postgresql.PostgresqlViewStore;
@@ -52,6 +53,7 @@ public final class NodeViews implements AutoCloseable {
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
     private static final Duration TABLE_CHECK_INTERVAL = Duration.ofSeconds(3);
     private static final Duration CLEAN_UP_INTERVAL = Duration.ofMinutes(5);
+    private static final Backoff CLEAN_UP_BACKOFF = Backoff.between(Duration.ofSeconds(2), CLEAN_UP_INTERVAL);
 
     /** Pekko's list of members can be behind the event that reports a removal. */
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
@@ -361,7 +363,7 @@ public final class NodeViews implements AutoCloseable {
     /** Leaves the tables to the regular rounds once those have had their turn. */
     private void deleteOutdated(ViewHost running, ViewJanitor janitor, Set<String> hostedTypes, int attempt) {
         cleanUp(() -> janitor.deleteOutdated(this::isDeclared, hostedTypes), hasFailed -> {
-            Duration delay = Duration.ofSeconds(1L << attempt);
+            Duration delay = CLEAN_UP_BACKOFF.delay(attempt);
             if (hasFailed && delay.compareTo(CLEAN_UP_INTERVAL) < 0) {
                 running.schedule(delay, () -> deleteOutdated(running, janitor, hostedTypes, attempt + 1));
             }
