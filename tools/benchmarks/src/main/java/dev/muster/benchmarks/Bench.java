@@ -224,9 +224,9 @@ public final class Bench {
                 benchCase.measurement().run(options, sheet);
                 return true;
             } catch (IllegalStateException failed) {
-                String message = benchCase.name() + " failed, so its results are incomplete: " + failed.getMessage();
+                String message = benchCase.name() + " failed, so its results are incomplete";
                 sheet.addNote(message);
-                System.err.println("muster bench: " + message);
+                System.err.println("muster bench: " + message + ": " + failed.getMessage());
                 return false;
             } finally {
                 monitor.report().lines().forEach(sheet::addNote);
