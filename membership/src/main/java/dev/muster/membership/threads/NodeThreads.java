@@ -115,16 +115,20 @@ public final class NodeThreads implements Extension, AutoCloseable {
      * Runs code that may make the JDK start a thread that outlives the node. Such a thread would inherit the caller's
      * context class loader and access control context, and both keep the application's class loader alive.
      */
-    @SuppressWarnings("removal") // Before JDK 24, nothing else keeps a new thread from inheriting that context.
     public static <T> T callDetached(Supplier<T> action) {
         Thread caller = Thread.currentThread();
         ClassLoader context = caller.getContextClassLoader();
         caller.setContextClassLoader(NodeThreads.class.getClassLoader());
         try {
-            return java.security.AccessController.doPrivileged((PrivilegedAction<T>) action::get);
+            return callWithoutAccessContext(action);
         } finally {
             caller.setContextClassLoader(context);
         }
+    }
+
+    @SuppressWarnings("removal") // Before JDK 24, nothing else keeps a new thread from inheriting that context.
+    private static <T> T callWithoutAccessContext(Supplier<T> action) {
+        return java.security.AccessController.doPrivileged((PrivilegedAction<T>) action::get);
     }
 
     /** Returns the context class loader of pooled threads. */
@@ -284,7 +288,7 @@ public final class NodeThreads implements Extension, AutoCloseable {
 
     private ThreadFactory configure(ThreadFactory factory, Supplier<String> names) {
         return counted(work -> {
-            Thread thread = factory.newThread(work);
+            Thread thread = callWithoutAccessContext(() -> factory.newThread(work));
             thread.setName(names.get());
             thread.setDaemon(true);
             thread.setContextClassLoader(classLoader);
