@@ -66,7 +66,7 @@ final class LogMaintainer {
     private final ClosePolling closePolling = new ClosePolling(System::nanoTime);
     private final List<Waiter> waiters = new ArrayList<>();
 
-    /** The logs that may have grown since their last poll began. A reader that waits for one makes the next poll urgent. */
+    /** The logs that may have grown since their last poll. A reader that waits for one makes the next poll urgent. */
     private final Set<String> grownLogs = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong sweepCredit = new AtomicLong();
@@ -113,7 +113,7 @@ final class LogMaintainer {
         return whenBeyond(entityType + STATES_SUFFIX, position);
     }
 
-    /** Is called when a reader that needs low latency has found changes. Shortens the polls for other nodes' commits. */
+    /** Polls more often for other nodes' commits, because a reader that needs low latency has found changes. */
     void pollClosely() {
         closePolling.extend();
         schedulePoll();

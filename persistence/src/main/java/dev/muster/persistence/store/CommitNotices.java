@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the event log poll less often while no member of the cluster stores events. Thread safe.
  *
- * <p>A node sends the others a notice after a commit, at most every two seconds. The log is quiet until the first notice,
- * and again five seconds after the last one. A quiet log is still polled, so a lost notice delays events by at most {@link #QUIET_POLL_INTERVAL}.
- * The log is never quiet unless all members send notices, nor in an actor system that is not a Muster node.
+ * <p>A node sends the others a notice after a commit, at most every two seconds. The log is quiet until the first
+ * notice, and again five seconds after the last one. A quiet log is still polled, so a lost notice delays events by at
+ * most {@link #QUIET_POLL_INTERVAL}. The log is never quiet unless all members send notices, nor in an actor system
+ * that is not a Muster node.
  */
 public final class CommitNotices implements Extension {
     private static final Duration QUIET_POLL_INTERVAL = Duration.ofSeconds(1);
