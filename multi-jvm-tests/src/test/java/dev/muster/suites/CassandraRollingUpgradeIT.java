@@ -25,8 +25,7 @@ class CassandraRollingUpgradeIT {
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
-        FormerMuster.unpack(FormerMuster.OLDEST);
-        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
     @Test
@@ -34,31 +33,15 @@ class CassandraRollingUpgradeIT {
             nodes = 3,
             entities = Ledger.class,
             setup = Remembered.class,
-            release = FormerMuster.OLDEST,
+            release = FormerMuster.PREVIOUS,
             jvmFlags = {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=muster_rolls",
                 DowningFlags.LATE,
                 DowningFlags.PATIENT
             })
-    void data_survives_an_upgrade_from_the_former_muster_release_and_a_rollback(Cluster cluster, History history) {
-        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
-    }
-
-    @Test
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = Remembered.class,
-            release = FormerMuster.WITH_WORKFLOWS,
-            jvmFlags = {
-                OnCassandra.MAKE_TABLES,
-                "-Dmuster.persistence.cassandra.keyspace=latest_muster_rolls",
-                DowningFlags.LATE,
-                DowningFlags.PATIENT
-            })
-    void the_release_with_workflows_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
-        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.WITH_WORKFLOWS);
+    void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
     }
 
     /** Combines {@link Visits.Remembered} with Cassandra as the store. */

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The current code opens keyspaces that former releases created, and serves beside nodes of
- * {@link FormerMuster#WITH_WORKFLOWS}. Only the former release may create tables, so these tests fail if the current
+ * {@link FormerMuster#PREVIOUS}. Only the former release may create tables, so these tests fail if the current
  * code needs a schema change.
  */
 @Tag("slow")
@@ -48,6 +48,7 @@ class CassandraUpgradeIT {
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
         Views.clear("cassandra_rolled", "cassandra_killed");
         Files.deleteIfExists(KEYSPACE_CREATED);
         // A rerun must not find the data of the failed attempt.
@@ -102,7 +103,7 @@ class CassandraUpgradeIT {
     @ClusterTest(
             nodes = 2,
             setup = Work.class,
-            release = FormerMuster.WITH_WORKFLOWS,
+            release = FormerMuster.PREVIOUS,
             jvmFlags = {KEYSPACE + "work_rolled", VIEWS + "cassandra_rolled", DowningFlags.LATE, DowningFlags.PATIENT})
     void consumers_see_every_event_while_former_nodes_serve_beside_current_ones(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);

@@ -13,7 +13,7 @@ import java.util.zip.ZipFile;
 import org.opentest4j.TestAbortedException;
 
 /**
- * The commits of Muster with which every later one must stay compatible. Each constant is the folder into which
+ * The releases of Muster, whose stored data every later one must read. Each constant is the folder into which
  * {@link #unpack} extracts that commit's sources from the Git history, for {@code @ClusterTest(release = ...)}.
  */
 final class FormerMuster {
@@ -24,7 +24,10 @@ final class FormerMuster {
     static final String WITH_WORKFLOWS = "target/releases/fa4e619f";
 
     /** Also has PostgreSQL and live updates. Its nodes do not answer a challenge to the cluster record. */
-    static final String LATEST = "target/releases/1e402c5a";
+    static final String WITH_POSTGRESQL = "target/releases/1e402c5a";
+
+    /** The only release whose nodes can serve beside current ones. */
+    static final String PREVIOUS = "target/releases/b0dbc0ff";
 
     private static final List<String> SOURCES = List.of(
             "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");

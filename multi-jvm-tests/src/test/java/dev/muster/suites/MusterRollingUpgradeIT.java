@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a rolling upgrade from a former Muster release to the current one, and a rollback, on the same store. Wire
+ * Tests a rolling upgrade from the previous Muster release to the current one, and a rollback, on the same store. Wire
  * frames, tables and settings must all be compatible.
  */
 class MusterRollingUpgradeIT {
@@ -29,61 +29,33 @@ class MusterRollingUpgradeIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.OLDEST);
-        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
-        FormerMuster.unpack(FormerMuster.LATEST);
-    }
-
-    @Test
-    @Tag("slow")
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = Visits.Remembered.class,
-            release = FormerMuster.OLDEST,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void current_muster_serves_beside_the_former_release_through_upgrade_and_rollback(
-            Cluster cluster, History history) {
-        requireRollsBothWays(cluster, history, FormerMuster.OLDEST);
-    }
-
-    @Test
-    @Tag("slow")
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = Visits.Remembered.class,
-            release = FormerMuster.WITH_WORKFLOWS,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void the_release_with_workflows_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
-        requireRollsBothWays(cluster, history, FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
     @Nested
-    class OnSqlite implements FromLatest {}
+    class OnSqlite implements FromPrevious {}
 
     @Nested
-    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+    class OnPostgresql extends PostgresqlFixture implements FromPrevious {}
 
-    interface FromLatest {
+    interface FromPrevious {
         @Test
         @Tag("slow")
         @ClusterTest(
                 nodes = 3,
                 entities = Ledger.class,
                 setup = Visits.Remembered.class,
-                release = FormerMuster.LATEST,
+                release = FormerMuster.PREVIOUS,
                 jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-        default void the_latest_former_release_is_upgraded_and_rolled_back_under_load(
-                Cluster cluster, History history) {
-            new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history, FormerMuster.LATEST);
+        default void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+            new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
         }
     }
 
     /**
-     * Upgrades each node from the former release, on which it started, to the current one, and then rolls each back.
+     * Upgrades each node from the previous release, on which it started, to the current one, and then rolls each back.
      */
-    void requireRollsBothWays(Cluster cluster, History history, String former) {
+    void requireRollsBothWays(Cluster cluster, History history) {
         cluster.awaitAllUp();
         cluster.nodes().forEach(node -> mark(node, "first"));
         try (Load load = Load.beginPatiently(history, cluster.nodes())) {
@@ -91,9 +63,9 @@ class MusterRollingUpgradeIT {
 
             for (ClusterNode node : cluster.nodes()) {
                 replace(cluster, load, node, Release.present());
-                node.run(member -> AlwaysOnTracer.on(member)); // Former releases must skip the trace context.
+                node.run(member -> AlwaysOnTracer.on(member));
             }
-            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(former))));
+            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(FormerMuster.PREVIOUS))));
 
             cluster.note(load.toString());
             Audit.requireAnswered(load);

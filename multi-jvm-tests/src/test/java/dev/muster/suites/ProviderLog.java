@@ -17,8 +17,6 @@ final class ProviderLog {
     /** The system property that names the file. */
     static final String NAME = "muster.test.provider";
 
-    static final int UNLIMITED = 0;
-
     private static final Path FOLDER = Path.of("target", "providers").toAbsolutePath();
 
     /** One attempt, with the rate that its caller's release declares. */

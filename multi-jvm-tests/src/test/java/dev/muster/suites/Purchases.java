@@ -87,7 +87,7 @@ final class Purchases {
     void requireLimitKept(int... rates) {
         for (int rate : rates) {
             List<Call> calls = ProviderLog.read(logName).stream()
-                    .filter(call -> call.rate() != ProviderLog.UNLIMITED && call.rate() <= rate)
+                    .filter(call -> call.rate() <= rate)
                     .toList();
             assertThat(calls).as("calls that declare %d a second", rate).anyMatch(call -> call.rate() == rate);
             for (int last = rate; last < calls.size(); last++) {

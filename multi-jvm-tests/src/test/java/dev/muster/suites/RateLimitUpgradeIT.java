@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Rolls between this build and a Muster without rate limits. {@link Purchases} has the checks. */
+/** Rolls between this build and the previous release of Muster. {@link Purchases} has the checks. */
 @Tag("slow")
 class RateLimitUpgradeIT {
     private static final String PROVIDER = "-D" + ProviderLog.NAME + "=";
@@ -18,17 +18,16 @@ class RateLimitUpgradeIT {
     @BeforeAll
     static void prepare() throws IOException, InterruptedException {
         ProviderLog.clear("upgraded");
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
-    /** The nodes of the former Muster call without a limit, and continue workflows that were waiting for it. */
     @Test
     @ClusterTest(
             nodes = 2,
             setup = Purchase.Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.PREVIOUS,
             jvmFlags = {PROVIDER + "upgraded", DowningFlags.LATE, DowningFlags.PATIENT})
-    void a_limit_can_be_added_and_rolled_back_beside_a_muster_without_limits(Cluster cluster) {
+    void a_limit_holds_through_a_rollback_and_an_upgrade(Cluster cluster) {
         cluster.awaitAllUp();
         Purchases purchases = new Purchases(cluster, "upgraded");
         ClusterNode n1 = cluster.node("n1");
@@ -37,7 +36,7 @@ class RateLimitUpgradeIT {
         UpgradeInFlightIT.replace(cluster, n2, Release.present());
         purchases.add(n2);
         purchases.add(n1);
-        UpgradeInFlightIT.replace(cluster, n2, Release.of(Path.of(FormerMuster.LATEST)));
+        UpgradeInFlightIT.replace(cluster, n2, Release.of(Path.of(FormerMuster.PREVIOUS)));
         purchases.awaitAllFinished(n1);
         UpgradeInFlightIT.replace(cluster, n2, Release.present());
         purchases.add(n2);

@@ -18,24 +18,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Upgrades a PostgreSQL schema that {@link FormerMuster#LATEST} has created, in the middle of a rolling restart. Both
- * releases add work on both schema versions.
+ * Upgrades a PostgreSQL schema that {@link FormerMuster#WITH_POSTGRESQL} has created, some time after a full stop.
+ * The current nodes add work on both schema versions.
  */
 @Tag("slow")
 class SchemaUpgradeInFlightIT extends PostgresqlFixture {
     @BeforeAll
     static void prepare() throws IOException, InterruptedException, SQLException {
         Views.clear("schema");
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
     }
 
     @Test
     @ClusterTest(
             nodes = 2,
             setup = WorkInFlight.Setup.class,
-            release = FormerMuster.LATEST,
+            release = FormerMuster.WITH_POSTGRESQL,
             jvmFlags = {"-D" + Views.NAME + "=schema", DowningFlags.LATE, DowningFlags.PATIENT})
-    void work_in_flight_finishes_once_when_the_schema_is_upgraded_during_a_rolling_restart(Cluster cluster)
+    void work_in_flight_finishes_once_when_the_schema_is_upgraded_under_running_nodes(Cluster cluster)
             throws SQLException, IOException {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
@@ -51,14 +51,14 @@ class SchemaUpgradeInFlightIT extends PostgresqlFixture {
             statement.execute("ANALYZE " + schema + ".event");
             dump.setAutoCommit(false);
             statement.execute("LOCK " + schema + ".event IN ACCESS SHARE MODE");
-            UpgradeInFlightIT.replace(cluster, n2, Release.present());
+            cluster.nodes().forEach(ClusterNode::stop);
+            cluster.nodes().forEach(node -> node.restart(Release.present()));
+            cluster.awaitAllUp();
             work.add(n2);
             assertThat(isUpgraded(schema)).as("upgraded beside a dump").isFalse();
         }
-        cluster.await("the new node upgrades the schema", Cluster.PATIENCE.multipliedBy(3), () -> isUpgraded(schema));
+        cluster.await("a new node upgrades the schema", Cluster.PATIENCE.multipliedBy(3), () -> isUpgraded(schema));
         work.add(n1);
-        n2.run(node -> Gate.open());
-        UpgradeInFlightIT.replace(cluster, n1, Release.present());
 
         work.finish(n2);
         assertThat(UpgradeInFlightIT.acquireLock(n2)).isGreaterThan(formerToken);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The current version starts beside a living node of {@link FormerMuster#LATEST}, which answers no challenge. As in two
+ * The current version starts beside a living node of {@link FormerMuster#WITH_POSTGRESQL}, which answers no challenge. As in two
  * containers, they share no file lock, and the port that the first advertises is closed for the second.
  */
 @Tag("slow")
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
         nodes = 1,
         entities = Counter.class,
         setup = SecondInstanceUpgradeIT.Setup.class,
-        release = FormerMuster.LATEST)
+        release = FormerMuster.WITH_POSTGRESQL)
 class SecondInstanceUpgradeIT {
     static final class Setup implements NodeSetup {
         @Override
@@ -45,18 +45,18 @@ class SecondInstanceUpgradeIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
     }
 
     @Nested
-    class OnSqlite implements BesideLatest {}
+    class OnSqlite implements BesideOldNode {}
 
     @Nested
-    class OnPostgresql extends PostgresqlFixture implements BesideLatest {}
+    class OnPostgresql extends PostgresqlFixture implements BesideOldNode {}
 
     /** A pooler hides the first node's statements behind those of its other clients. */
     @Nested
-    class OnPgBouncer extends PostgresqlFixture implements BesideLatest {
+    class OnPgBouncer extends PostgresqlFixture implements BesideOldNode {
         @Override
         String startOthers() {
             PgBouncer.unavailableReason().ifPresent(Assumptions::abort);
@@ -64,7 +64,7 @@ class SecondInstanceUpgradeIT {
         }
     }
 
-    interface BesideLatest {
+    interface BesideOldNode {
         @Test
         default void the_second_instance_starts_only_when_the_first_has_stopped(Cluster cluster) {
             ClusterNode first = cluster.node("n1");

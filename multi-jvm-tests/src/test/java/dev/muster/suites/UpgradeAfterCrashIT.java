@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * All nodes of {@link FormerMuster#LATEST} are killed, and the current version opens their store without an operator.
+ * All nodes of a former release are killed, and the current version opens their store without an operator.
  * The cluster record still lists the dead nodes, and no file lock proves their exits.
  */
 @Tag("slow")
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
         nodes = 3,
         entities = Counter.class,
         setup = UpgradeAfterCrashIT.Setup.class,
-        release = FormerMuster.LATEST)
+        release = FormerMuster.WITH_POSTGRESQL)
 class UpgradeAfterCrashIT {
     static final class Setup implements NodeSetup {
         @Override
@@ -35,16 +35,31 @@ class UpgradeAfterCrashIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.LATEST);
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
+    }
+
+    @Test
+    @ClusterTest(nodes = 3, entities = Counter.class, release = FormerMuster.OLDEST)
+    void the_store_of_the_oldest_release_opens(Cluster cluster) {
+        requireCounted(cluster);
+    }
+
+    @Test
+    @ClusterTest(nodes = 3, entities = Counter.class, release = FormerMuster.WITH_WORKFLOWS)
+    void the_store_of_the_release_with_workflows_opens(Cluster cluster) {
+        requireCounted(cluster);
     }
 
     @Nested
-    class OnSqlite implements FromLatest {}
+    class OnSqlite implements OnEachStore {}
 
     @Nested
-    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+    class OnPostgresql extends PostgresqlFixture implements OnEachStore {}
 
-    interface FromLatest {
+    interface OnEachStore {
         @Test
         default void the_store_opens_at_the_same_addresses(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.nodes().forEach(node -> node.restart(Release.present())));
@@ -54,6 +69,25 @@ class UpgradeAfterCrashIT {
         default void the_store_opens_at_a_new_address(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.start(Release.present()));
         }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.PREVIOUS)
+        default void the_store_of_the_previous_release_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+    }
+
+    /** For the releases that have no lock files. */
+    private static void requireCounted(Cluster cluster) {
+        cluster.awaitAllUp();
+        cluster.nodes().forEach(UpgradeAfterCrashIT::increment);
+        cluster.nodes().forEach(ClusterNode::pause);
+        cluster.nodes().forEach(ClusterNode::kill);
+
+        cluster.nodes().forEach(node -> node.restart(Release.present()));
+        cluster.awaitAllUp();
+
+        assertThat(increment(cluster.node("n1"))).isEqualTo(4);
     }
 
     private static void requireRecovered(Cluster cluster, Runnable startPresentRelease) {

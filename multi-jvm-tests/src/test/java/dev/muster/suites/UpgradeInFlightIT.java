@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. The
- * clusters start on {@link FormerMuster#WITH_WORKFLOWS}, or on {@link FormerMuster#LATEST} in the nested classes.
+ * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. Only
+ * {@link FormerMuster#PREVIOUS} is upgraded node by node.
  */
 class UpgradeInFlightIT {
     private static final String VIEWS = "-D" + Views.NAME + "=";
@@ -26,19 +26,8 @@ class UpgradeInFlightIT {
 
     @BeforeAll
     static void prepare() throws IOException, InterruptedException, SQLException {
-        Views.clear("rolled", "killed", "rolled_back");
+        Views.clear("killed");
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
-    }
-
-    @Test
-    @Tag("slow")
-    @ClusterTest(
-            nodes = 2,
-            setup = WorkInFlight.Setup.class,
-            release = FormerMuster.WITH_WORKFLOWS,
-            jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
-    void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
-        requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
     }
 
     static void requireFinishedAfterRollingUpgrade(Cluster cluster, Repeats repeats) {
@@ -88,18 +77,7 @@ class UpgradeInFlightIT {
         assertThat(acquireLock(node)).isGreaterThan(formerToken);
     }
 
-    @Test
-    @Tag("slow")
-    @ClusterTest(
-            nodes = 2,
-            setup = WorkInFlight.Setup.class,
-            release = FormerMuster.WITH_WORKFLOWS,
-            jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
-    void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
-        requireFinishedAfterRollback(cluster, FormerMuster.WITH_WORKFLOWS);
-    }
-
-    private static void requireFinishedAfterRollback(Cluster cluster, String former) {
+    private static void requireFinishedAfterRollback(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
         ClusterNode n2 = cluster.node("n2");
@@ -109,23 +87,24 @@ class UpgradeInFlightIT {
         long presentToken = acquireLock(n2);
         work.add(n2);
 
-        replace(cluster, n2, Release.of(Path.of(former)));
+        replace(cluster, n2, Release.of(Path.of(FormerMuster.PREVIOUS)));
 
         work.finish(n1);
         assertThat(acquireLock(n1)).isGreaterThan(presentToken);
     }
 
     @Nested
-    class OnSqlite implements FromLatest {}
+    class OnSqlite implements OnEachStore {}
 
     @Nested
-    class OnPostgresql extends PostgresqlFixture implements FromLatest {}
+    class OnPostgresql extends PostgresqlFixture implements OnEachStore {}
 
-    interface FromLatest {
+    interface OnEachStore {
         @BeforeAll
-        static void prepareLatest() throws IOException, InterruptedException, SQLException {
-            Views.clear("rolled", "killed", "rolled_back");
-            FormerMuster.unpack(FormerMuster.LATEST);
+        static void prepareStore() throws IOException, InterruptedException, SQLException {
+            Views.clear("rolled", "killed", "killed_older", "rolled_back");
+            FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+            FormerMuster.unpack(FormerMuster.PREVIOUS);
         }
 
         @Test
@@ -133,7 +112,7 @@ class UpgradeInFlightIT {
         @ClusterTest(
                 nodes = 2,
                 setup = WorkInFlight.Setup.class,
-                release = FormerMuster.LATEST,
+                release = FormerMuster.PREVIOUS,
                 jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
         default void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
             requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
@@ -144,7 +123,7 @@ class UpgradeInFlightIT {
         @ClusterTest(
                 nodes = 1,
                 setup = WorkInFlight.Setup.class,
-                release = FormerMuster.LATEST,
+                release = FormerMuster.PREVIOUS,
                 jvmFlags = VIEWS + "killed")
         default void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
             requireFinishedAfterKill(cluster, Repeats.NONE);
@@ -155,10 +134,21 @@ class UpgradeInFlightIT {
         @ClusterTest(
                 nodes = 2,
                 setup = WorkInFlight.Setup.class,
-                release = FormerMuster.LATEST,
+                release = FormerMuster.PREVIOUS,
                 jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
         default void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
-            requireFinishedAfterRollback(cluster, FormerMuster.LATEST);
+            requireFinishedAfterRollback(cluster);
+        }
+
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 1,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.WITH_POSTGRESQL,
+                jvmFlags = VIEWS + "killed_older")
+        default void work_in_flight_finishes_once_from_the_store_of_an_older_killed_cluster(Cluster cluster) {
+            requireFinishedAfterKill(cluster, Repeats.NONE);
         }
     }
 

@@ -56,28 +56,7 @@ final class ReleaseHost<E extends Entity<E>> {
     private final ActorRef owner;
     private ShardHost host;
 
-    /** Whether all members support the outbox and reminders. */
-    volatile boolean includesMessages = true;
-
-    /** Whether all members can continue workflows that are not plain sequences. */
-    volatile boolean includesWorkflowGraphs = true;
-
-    private final ClusterFeatures features = new WorkflowFeatures() {
-        @Override
-        public boolean supportsWorkflowGraphs() {
-            return includesWorkflowGraphs;
-        }
-
-        @Override
-        public boolean supportsStoredReplies() {
-            return true;
-        }
-
-        @Override
-        public boolean supportsOutboxAndReminders() {
-            return includesMessages;
-        }
-    };
+    private final ClusterFeatures features = new WorkflowFeatures() {};
 
     /** Acknowledges every outbox message immediately without delivering it. */
     private static final OutboxSender NOWHERE = new OutboxSender() {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A workflow stores only what an earlier version of Muster can continue, as long as that version may run. */
+/** A workflow stores only what an earlier version of Muster can continue, as long as that version may return. */
 @Tag("real-time")
 class WorkflowRolloutTest {
     private static final EntityType<Checkout> TYPE = EntityType.of(Checkout.class, Checkout::new);
@@ -63,16 +63,6 @@ class WorkflowRolloutTest {
         assertThat(startCheckout("plain " + id, false)).isEqualTo(Phase.DONE);
         assertThatThrownBy(() -> startCheckout(id, true)).hasMessageContaining("an earlier version of Muster");
         assertThat(node.ask(id, Checkout.status()).phase()).isEqualTo(Phase.NEW);
-    }
-
-    @Test
-    void a_detour_waits_until_no_member_runs_an_earlier_version() {
-        node.includesWorkflowGraphs = false;
-        assertOnlyPlainSequencesRun("member");
-
-        node.includesWorkflowGraphs = true;
-
-        assertThat(startCheckout("member", true)).isEqualTo(Phase.DONE);
     }
 
     @Test

@@ -25,9 +25,8 @@ final class PeerOverlay {
 
     private PeerOverlay() {}
 
-    /** Returns the peers of {@code self}. Falls back to all members if any member cannot relay changes. */
     static Set<NodeId> selectPeers(NodeId self, SortedMap<NodeId, MemberCapabilities> members) {
-        if (members.size() <= MAX_FULL_MESH_SIZE || !members.values().stream().allMatch(MemberCapabilities::canRelay)) {
+        if (members.size() <= MAX_FULL_MESH_SIZE) {
             return members.keySet();
         }
         List<NodeId> others =

@@ -67,15 +67,6 @@ class RelayTest {
     }
 
     @Test
-    void every_node_sends_to_all_members_if_one_runs_an_earlier_release() {
-        start(NODES);
-        cluster.capabilities = MemberCapabilities.fromRoles(List.of());
-        cluster.start(NODES);
-
-        assertThat(cost().copies).isGreaterThan(NODES);
-    }
-
-    @Test
     void the_test_detects_members_that_do_not_relay() {
         start(NODES);
         cluster.sending = (from, message) -> message instanceof ReplicationMessage.Deltas && from.id.uid() != 1

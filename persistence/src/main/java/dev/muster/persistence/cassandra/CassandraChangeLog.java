@@ -62,11 +62,6 @@ final class CassandraChangeLog implements ChangeLog {
         return stateIndex.registrations().retain(followedTypes);
     }
 
-    @Override
-    public boolean missesWritesOfEarlierVersions() {
-        return true;
-    }
-
     private void requireFollowableJournals(String entityType) {
         EventFeed.requireLog(system);
         requireFencedWrites(entityType);

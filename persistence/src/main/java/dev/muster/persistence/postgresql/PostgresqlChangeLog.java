@@ -87,12 +87,6 @@ final class PostgresqlChangeLog implements ChangeLog {
                 });
     }
 
-    /** The schema's functions record the changes, whichever release calls them. */
-    @Override
-    public boolean missesWritesOfEarlierVersions() {
-        return false;
-    }
-
     private String readEventOffset() {
         EventFeed.requireLog(system);
         try (StoreReader reader = new PostgresqlStoreReader(context)) {

@@ -95,11 +95,6 @@ final class SqliteChangeLog implements ChangeLog {
                                 .thenCompose(this::deleteRemainingBatches));
     }
 
-    @Override
-    public boolean missesWritesOfEarlierVersions() {
-        return false;
-    }
-
     private CompletableFuture<Boolean> deleteRemainingBatches(boolean mayHaveMore) {
         return mayHaveMore
                 ? file.write(ChangeTable::deleteBatch).thenCompose(this::deleteRemainingBatches)

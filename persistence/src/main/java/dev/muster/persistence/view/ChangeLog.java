@@ -62,7 +62,4 @@ public interface ChangeLog {
      *     offsets
      */
     CompletableFuture<?> prune(Set<String> followedTypes);
-
-    /** Returns whether a node of a Muster version without views can make changes that are not reported. */
-    boolean missesWritesOfEarlierVersions();
 }

@@ -1,7 +1,6 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.membership.NodeLease;
-import dev.muster.membership.swim.MembershipView;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.view.NodeViews;
 import dev.muster.runtime.web.Handler;
@@ -19,10 +18,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  * data require the token.
  */
 public final class AdminRoutes {
-    /**
-     * The member role that advertises an {@link AdminActor}. Members of earlier releases lack it and are not queried.
-     */
-    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "admin";
 
     private final Node node;
     private final List<EntityType<?>> types;

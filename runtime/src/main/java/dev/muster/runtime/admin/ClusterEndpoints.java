@@ -91,9 +91,7 @@ final class ClusterEndpoints {
                 .filter(member -> !member.isReachable())
                 .map(member -> member.node().address())
                 .toList();
-        boolean isHealthy = queryResult.missing().stream()
-                        .map(MissingMember::reason)
-                        .allMatch(MemberQueryClient.EARLIER_RELEASE_REASON::equals)
+        boolean isHealthy = queryResult.missing().isEmpty()
                 && queryResult.rows().stream().allMatch(row -> row.path("ready").asBoolean())
                 && unreachable.isEmpty();
         List<ViewEndpoints.ViewProblems> viewProblems = views.findProblems(queryResult.missing());

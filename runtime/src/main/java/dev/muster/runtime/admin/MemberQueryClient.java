@@ -24,14 +24,11 @@ import org.apache.pekko.pattern.Patterns;
 
 /**
  * Sends an admin query to the {@link AdminActor} of several members in parallel, merges their rows, and lists the
- * members that did not reply. A member without the admin role is not queried. Thread safe.
+ * members that did not reply. Thread safe.
  */
 final class MemberQueryClient {
     /** The members are queried in parallel, so this also bounds the whole query. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
-
-    /** The one reason for a missing member that does not indicate a fault. */
-    static final String EARLIER_RELEASE_REASON = "runs an earlier release of Muster, and was not asked";
 
     private final ActorSystem<?> system;
 
@@ -106,9 +103,6 @@ final class MemberQueryClient {
     }
 
     private CompletableFuture<JsonNode> queryMember(Member member, ObjectNode query) {
-        if (!member.hasRole(AdminRoutes.ROLE)) {
-            return CompletableFuture.completedFuture(problemReply(EARLIER_RELEASE_REASON));
-        }
         ActorSelection actor = system.classicSystem()
                 .actorSelection(RootActorPath.apply(member.address(), "/")
                         .child("system")

@@ -43,7 +43,7 @@ interface ConsumerHost {
 
     LayoutElection newElection();
 
-    /** Returns why a skip must not be stored now: a release that would ignore it is running or may come back. */
+    /** Returns why a skip must not be stored now: a release that would ignore it may come back. */
     Optional<String> whySkipsCannotBeStored();
 
     /** Returns whether stored offsets must remain usable by the previous release of the application. */

@@ -2,7 +2,6 @@ package dev.muster.runtime.consumer;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.store.NodeStore;
@@ -36,11 +35,6 @@ import org.slf4j.Logger;
  * are active on this node, and aggregates the shares' status reports into metrics. Thread safe.
  */
 public final class Consumers {
-    /** The cluster role by which a member advertises support for the striped share layout. */
-    public static final String STRIPES_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-stripes";
-
-    /** The cluster role by which a member advertises that it honors the stored records of skipped events. */
-    public static final String SKIPS_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "consumer-skips";
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A report older than this is ignored, because its share is idle or no longer on this node. */

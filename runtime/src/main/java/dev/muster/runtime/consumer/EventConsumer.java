@@ -95,9 +95,6 @@ public final class EventConsumer {
      * one it has seen. The shares' numbers can differ if an earlier reset reached only some of them.
      */
     private CompletionStage<Void> resetAllShares() {
-        if (!NodeConsumerHost.allMembersSupportStripes(node)) {
-            return sendToAllShares(new ConsumerShare.SetBack());
-        }
         return askAllShares(new ConsumerShare.GetRun())
                 .thenCompose(runs -> sendToAllShares(new ConsumerShare.StartRun(Collections.max(runs) + 1)));
     }
@@ -150,9 +147,9 @@ public final class EventConsumer {
      * @param entityId the id of the event's entity, without the type
      * @param sequenceNr the event's sequence number
      * @return a stage that completes once the skip is stored: with true, or with false if the event had already been
-     *     skipped. It fails with {@link IllegalStateException} if the consumer is not stalled at this event, if a
-     *     member runs a version of Muster without skips, or if {@code muster.keep-rollback} is on. After any other
-     *     failure, such as {@link dev.muster.sharding.AskTimeout}, the outcome is unknown; call this method again
+     *     skipped. It fails with {@link IllegalStateException} if the consumer is not stalled at this event, or if
+     *     {@code muster.keep-rollback} is on. After any other failure, such as {@link dev.muster.sharding.AskTimeout},
+     *     the outcome is unknown; call this method again
      */
     public CompletionStage<Boolean> skip(String entityId, long sequenceNr) {
         String key = EventRef.keyOf(consumer.typeName(), Objects.requireNonNull(entityId, "entityId"), sequenceNr);

@@ -4,7 +4,6 @@ import dev.muster.sharding.Wire;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +13,13 @@ import org.jspecify.annotations.Nullable;
  * therefore polls the other shares and applies the first rule that matches:
  *
  * <ol>
- *   <li>If any member supports only ranges, the layout is ranges, and no poll is needed.
  *   <li>If any share already has a layout, that layout is adopted.
  *   <li>If {@code muster.keep-rollback} is set, the layout is ranges.
  *   <li>If all shares vote {@link Vote#FREE}, the layout is stripes. Otherwise the poll is repeated.
  * </ol>
  *
- * <p>A share votes {@code FREE} only if rules 1 and 3 no longer apply on its node. After that it can no longer choose
- * ranges on its own, so nodes agree even if they observe the end of an upgrade at different times. Thread safe.
+ * <p>A share votes {@code FREE} only if rule 2 does not apply on its node, so nodes agree even if only some of them
+ * have that setting. Thread safe.
  */
 final class LayoutElection {
     @Wire("Vote")
@@ -34,19 +32,17 @@ final class LayoutElection {
         UNKNOWN
     }
 
-    private final BooleanSupplier allMembersSupportStripes;
     private final boolean keepsRollback;
     private boolean isOffsetKnown;
     private @Nullable ShareLayout layout;
 
-    LayoutElection(BooleanSupplier allMembersSupportStripes, boolean keepsRollback) {
-        this.allMembersSupportStripes = allMembersSupportStripes;
+    LayoutElection(boolean keepsRollback) {
         this.keepsRollback = keepsRollback;
     }
 
     /** Returns an election whose result is known without a vote. */
     static LayoutElection decided(ShareLayout layout) {
-        LayoutElection election = new LayoutElection(() -> true, false);
+        LayoutElection election = new LayoutElection(false);
         election.onOffsetRead(layout);
         return election;
     }
@@ -63,14 +59,11 @@ final class LayoutElection {
         if (layout != null) {
             return layout == ShareLayout.STRIPES ? Vote.STRIPES : Vote.RANGES;
         }
-        return isOffsetKnown && !keepsRollback && allMembersSupportStripes.getAsBoolean() ? Vote.FREE : Vote.UNKNOWN;
+        return isOffsetKnown && !keepsRollback ? Vote.FREE : Vote.UNKNOWN;
     }
 
     /** Runs one round of the election. The stage completes with null if another round is needed. */
     synchronized CompletionStage<@Nullable ShareLayout> runRound(Supplier<CompletionStage<List<Vote>>> collectVotes) {
-        if (layout == null && !allMembersSupportStripes.getAsBoolean()) {
-            layout = ShareLayout.RANGES;
-        }
         return layout == null
                 ? collectVotes.get().thenApply(this::decideFromVotes)
                 : CompletableFuture.completedFuture(layout);

@@ -22,8 +22,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import org.apache.pekko.NotUsed;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.Member;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
@@ -89,32 +87,12 @@ final class NodeConsumerHost implements ConsumerHost {
 
     @Override
     public LayoutElection newElection() {
-        return new LayoutElection(() -> allMembersSupportStripes(node), keepsRollback());
-    }
-
-    static boolean allMembersSupportStripes(Node node) {
-        for (Member member : Cluster.get(node.system()).state().getMembers()) {
-            if (!member.hasRole(Consumers.STRIPES_ROLE)) {
-                return false;
-            }
-        }
-        return true;
+        return new LayoutElection(keepsRollback());
     }
 
     @Override
     public Optional<String> whySkipsCannotBeStored() {
-        return whySkipsCannotBeStored(Cluster.get(node.system()).state().getMembers(), keepsRollback());
-    }
-
-    static Optional<String> whySkipsCannotBeStored(Iterable<Member> members, boolean keepsRollback) {
-        for (Member member : members) {
-            if (!member.hasRole(Consumers.SKIPS_ROLE)) {
-                return Optional.of("the member [" + member.address().getHost().orElse("") + ":"
-                        + member.address().getPort().orElse(0)
-                        + "] runs a version of Muster that cannot skip events; finish the upgrade first");
-            }
-        }
-        return keepsRollback
+        return keepsRollback()
                 ? Optional.of("muster.keep-rollback is on, and the previous release may not support skipped events;"
                         + " turn it off on all nodes first")
                 : Optional.empty();

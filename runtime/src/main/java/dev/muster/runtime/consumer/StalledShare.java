@@ -11,10 +11,9 @@ import java.util.Optional;
  *
  * @param consumer the consumer's name
  * @param share the share's number, from 0 to 15
- * @param event the event at which the share is stalled; empty if it cannot read its offset or the event log, or if its
- *     node runs an earlier version of Muster
+ * @param event the event at which the share is stalled; empty if it cannot read its offset or the event log
  * @param since when the first of the attempts failed, or when the call that hangs began
- * @param attempts the number of attempts so far; 0 if the share's node runs an earlier version of Muster
+ * @param attempts the number of attempts so far
  * @param reason why the last attempt failed
  */
 public record StalledShare(

@@ -82,6 +82,7 @@ public final class ClusterJoiner {
                 handshake.incompatibility().ifPresent(failure -> {
                     throw failure;
                 });
+                UpgradeGuard.requireNoOldMember(system.classicSystem());
                 if (upOrAborted.isCompletedExceptionally()) {
                     throw new StartFailure("the join was aborted");
                 }
@@ -104,6 +105,8 @@ public final class ClusterJoiner {
                     pendingHandshakes = sendHellos(withoutSelf(formation.contacts(), self));
                 }
             }
+            UpgradeGuard.requireNoOldMember(system.classicSystem());
+            UpgradeGuard.start((ExtendedActorSystem) system.classicSystem());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartFailure("the start was interrupted while the node waited to be up", e);
@@ -112,10 +115,7 @@ public final class ClusterJoiner {
         }
     }
 
-    /**
-     * Returns whether Pekko's join check has rejected this node. This happens with members of an earlier release, whose
-     * handshake response lacks the settings to compare.
-     */
+    /** Returns whether Pekko's join check, which compares more settings than the handshake, has rejected this node. */
     private boolean wasRejectedByCluster() {
         return CoordinatedShutdown.get(system)
                 .getShutdownReason()
@@ -149,21 +149,25 @@ public final class ClusterJoiner {
      */
     private CompletionStage<?> awaitCompatibleMembers(List<NodeId> members) {
         List<ContactPoint> contacts = members.stream().map(NodeId::contactPoint).toList();
-        return sendHellos(contacts).thenCompose(ignored -> {
-            handshake.incompatibility().ifPresent(failure -> {
-                throw failure;
-            });
-            if (handshake.hasEnoughResponsesFrom(contacts)) {
-                return CompletableFuture.completedFuture(null);
-            }
-            return isFinished
-                    ? CompletableFuture.failedFuture(
-                            new IllegalStateException("no member responded to the join handshake"))
-                    : CompletableFuture.supplyAsync(
-                                    () -> members,
-                                    NodeThreads.of(system).delayed(Duration.ofMillis(POLL_INTERVAL_MILLIS)))
-                            .thenCompose(this::awaitCompatibleMembers);
-        });
+        CompletableFuture<Void> versionChecks = CompletableFuture.allOf(contacts.stream()
+                .map(contact -> handshake.checkVersion(contact).toCompletableFuture())
+                .toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(versionChecks, sendHellos(contacts).toCompletableFuture())
+                .thenCompose(ignored -> {
+                    handshake.incompatibility().ifPresent(failure -> {
+                        throw failure;
+                    });
+                    if (handshake.hasEnoughResponsesFrom(contacts)) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    return isFinished
+                            ? CompletableFuture.failedFuture(
+                                    new IllegalStateException("no member responded to the join handshake"))
+                            : CompletableFuture.supplyAsync(
+                                            () -> members,
+                                            NodeThreads.of(system).delayed(Duration.ofMillis(POLL_INTERVAL_MILLIS)))
+                                    .thenCompose(this::awaitCompatibleMembers);
+                });
     }
 
     public static FormationSettings formationSettings(NodeSettings settings, ContactPoint self) {

@@ -11,8 +11,8 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  * retried in both cases, so these messages are not logged as dead letters.
  */
 public sealed interface Hello extends DeadLetterSuppression {
-    /** The version of the handshake; there has been only one. */
-    int VERSION = 1;
+    /** Version 1 has the same frames, but its sender may be {@linkplain UpgradeGuard too old}. */
+    int VERSION = 2;
 
     /**
      * Requests a node's identity and settings.
@@ -51,8 +51,7 @@ public sealed interface Hello extends DeadLetterSuppression {
     /** Whether a node found the requester's marker in its own journal. */
     enum MarkerStatus {
         /**
-         * No lookup was made, because the request had no marker, or the node has no journal file or runs an earlier
-         * release.
+         * No lookup was made, because the request had no marker, or the node has no journal file.
          */
         NONE,
         /** The marker was found, so both nodes use the same journal. */

@@ -13,8 +13,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Rejects a join between nodes that have different cluster names, shard counts or journals, or incompatible protocol
- * tables. Pekko runs this check on both nodes, so it also covers a node that skipped the {@link Hello} handshake. The
- * earliest releases do not send {@link #LINES_KEY}, and can join only nodes with the same protocol hash.
+ * tables. Pekko runs this check on both nodes, so it also covers a node that skipped the {@link Hello} handshake.
  */
 public final class JoinCheck extends JoinConfigCompatChecker {
     public static final String PROTOCOL_KEY = "muster.protocol-hash";
@@ -51,7 +50,7 @@ public final class JoinCheck extends JoinConfigCompatChecker {
                 ? ProtocolConflicts.findBetween(
                         CompressedLines.decompress(actual.getString(LINES_KEY)),
                         CompressedLines.decompress(toCheck.getString(LINES_KEY)))
-                : List.of(PROTOCOL_KEY + " differs, and one of the nodes runs an earlier version of Muster");
+                : List.of(UpgradeGuard.describeTooOld("the other node"));
         return contradictions.isEmpty()
                 ? settings
                 : new Invalid(CollectionConverters.asScala(contradictions).toList());

@@ -2,7 +2,6 @@ package dev.muster.runtime.join;
 
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.Optional;
-import java.util.TreeSet;
 
 /** Compares the handshake responses of two nodes, and describes the first difference that prevents a join. */
 final class JoinCompatibility {
@@ -65,10 +64,7 @@ final class JoinCompatibility {
             return Optional.empty();
         }
         if (!remote.supportsMixedReleases()) {
-            return Optional.of(
-                    "seed " + seed + " has a different protocol table: " + describeFirstDifference(local, remote)
-                            + "; it runs an earlier version of Muster, so keep the entities and messages the same on "
-                            + "all nodes until all of them run this version");
+            return Optional.of(UpgradeGuard.describeTooOld("seed " + seed));
         }
         return ProtocolConflicts.findBetween(local.lines(), remote.lines()).stream()
                 .findFirst()
@@ -87,23 +83,5 @@ final class JoinCompatibility {
         return journalIdentity.id().isEmpty()
                 ? "(none)"
                 : journalIdentity.location() + " (identity " + journalIdentity.id() + ")";
-    }
-
-    private static String describeFirstDifference(Hello.ProtocolSummary local, Hello.ProtocolSummary remote) {
-        TreeSet<String> onlyLocal = new TreeSet<>(local.lines());
-        remote.lines().forEach(onlyLocal::remove);
-        TreeSet<String> onlyRemote = new TreeSet<>(remote.lines());
-        local.lines().forEach(onlyRemote::remove);
-        if (onlyLocal.isEmpty() && onlyRemote.isEmpty()) {
-            return local.isComplete() && remote.isComplete()
-                    ? "the entries are the same but the hash differs, so another version of Muster computed it"
-                    : "the first " + local.lines().size()
-                            + " entries are the same, so the difference is in a later one";
-        }
-        boolean isLocalFirst = onlyRemote.isEmpty()
-                || (!onlyLocal.isEmpty() && onlyLocal.first().compareTo(onlyRemote.first()) < 0);
-        return isLocalFirst
-                ? "only this node has [" + onlyLocal.first() + "]"
-                : "only the seed has [" + onlyRemote.first() + "]";
     }
 }

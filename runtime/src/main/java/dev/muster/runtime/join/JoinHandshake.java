@@ -14,10 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
@@ -61,10 +63,10 @@ final class JoinHandshake {
         if (responded.contains(contact)) {
             return CompletableFuture.completedFuture(null);
         }
-        Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
-        Address address = new Address(self.protocol(), self.system(), contact.host(), contact.port());
         CompletableFuture<@Nullable Void> answered = Patterns.ask(
-                        system.actorSelection(address + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT)
+                        system.actorSelection(addressOf(contact) + "/system/" + HelloActor.NAME),
+                        request,
+                        RESPONSE_TIMEOUT)
                 .<Void>handle((response, failure) -> {
                     onResponse(contact, response);
                     return null;
@@ -72,6 +74,28 @@ final class JoinHandshake {
                 .toCompletableFuture()
                 .copy();
         return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
+    }
+
+    /**
+     * Checks that a member is not too old to be joined.
+     *
+     * @return a stage like that of {@link #sendHello}
+     */
+    CompletionStage<Void> checkVersion(ContactPoint member) {
+        CompletableFuture<@Nullable Void> checked = UpgradeGuard.isTooOld(system, addressOf(member))
+                .thenAccept(isTooOld -> {
+                    if (isTooOld) {
+                        incompatibility.complete(new StartFailure(UpgradeGuard.describeTooOld("member " + member)));
+                    }
+                })
+                .toCompletableFuture()
+                .copy();
+        return NodeThreads.of(system).completeOnTimeout(checked, null, RESEND_INTERVAL);
+    }
+
+    private Address addressOf(ContactPoint contact) {
+        Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
+        return new Address(self.protocol(), self.system(), contact.host(), contact.port());
     }
 
     private void onResponse(ContactPoint contact, @Nullable Object response) {
@@ -143,10 +167,20 @@ final class JoinHandshake {
             CompletableFuture<Hello.MarkerStatus> lookup = lookups.computeIfAbsent(
                     received.marker(),
                     marker -> journalVerifier.findMarker(marker).toCompletableFuture());
-            Patterns.pipe(
-                            lookup.thenApply(localResponse::withMarkerStatus),
-                            getContext().getDispatcher())
-                    .to(getSender(), getSelf());
+            ActorRef requester = getSender();
+            Address address = requester.path().address();
+            CompletionStage<Boolean> isTooOld = received.version() < Hello.VERSION
+                    ? UpgradeGuard.isTooOld(system, address)
+                    : CompletableFuture.completedFuture(false);
+            CompletionStage<Void> unused = isTooOld.thenAcceptBoth(lookup, (mustRefuse, status) -> {
+                if (!mustRefuse) {
+                    requester.tell(localResponse.withMarkerStatus(status), ActorRef.noSender());
+                } else if (Cluster.get(system).state().members().nonEmpty()) {
+                    // A node that has not joined stays silent, because the requester may belong to an old cluster.
+                    UpgradeGuard.logRefusal(address);
+                    requester.tell(UpgradeGuard.toRefusal(localResponse), ActorRef.noSender());
+                }
+            });
         }
     }
 }

@@ -19,7 +19,8 @@ public final class CommitNoticeActor extends AbstractActor {
     /** The role of members that send and receive notices. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "commit-notices";
 
-    private static final String NAME = "muster-commit-notices";
+    /** Other nodes look this name up to recognize a supported release. */
+    public static final String NAME = "muster-commit-notices";
 
     /** A notice has no content, and Pekko serializes a string by itself. */
     private static final String NOTICE = "committed";

@@ -5,7 +5,6 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
-import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.postgresql.PostgresqlViewStore;
 import dev.muster.persistence.reading.ConsumerLog;
@@ -17,7 +16,6 @@ import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.cluster.placement.StoreAccess;
-import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,8 +44,6 @@ import org.slf4j.Logger;
  * members that declare it, so both releases keep their own rows current during a rolling deployment. See {@link WorkerChoice}. Thread safe.
  */
 public final class NodeViews implements AutoCloseable {
-    /** The role of members whose writes every change log reports. */
-    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "views";
 
     private static final Logger LOG = OneLineLogger.of(NodeViews.class);
     private static final Duration ASSIGNMENT_INTERVAL = Duration.ofMillis(500);
@@ -57,9 +53,6 @@ public final class NodeViews implements AutoCloseable {
 
     /** Pekko's list of members can be behind the event that reports a removal. */
     private static final Duration REMOVAL_DELAY = Duration.ofSeconds(1);
-
-    private static final String EARLIER_VERSION = "a member runs a version of Muster without views, whose writes"
-            + " this store cannot report; the view is built once all members are upgraded";
 
     private final ActorSystem system;
     private final DeclaredViews views;
@@ -71,9 +64,6 @@ public final class NodeViews implements AutoCloseable {
     /** The first wait for each view. A later rebuild must not make all nodes unready. */
     private final Map<String, CompletableFuture<Table>> firstBuilds = new HashMap<>();
 
-    /** The views whose rows are being discarded, or have been, because of a member of an earlier version. */
-    private final Map<String, Discard> discards = new HashMap<>();
-
     /** The latest wait for each view whose table was not known to be ready. It keeps the view's monitor polling. */
     private final Map<String, CompletableFuture<Table>> rebuilds = new HashMap<>();
 
@@ -83,8 +73,6 @@ public final class NodeViews implements AutoCloseable {
     private final WorkerChoice choice = new WorkerChoice();
     private @Nullable Subscription removals;
     private volatile boolean isClosed;
-
-    private record Discard(CompletableFuture<?> result, boolean isBesideEarlierVersion) {}
 
     /**
      * Creates the views of a node whose sharding has started.
@@ -265,18 +253,13 @@ public final class NodeViews implements AutoCloseable {
         running.schedule(ASSIGNMENT_INTERVAL, this::assignWorkers);
         Cluster cluster = Cluster.get(system);
         CurrentClusterState state = cluster.state();
-        boolean mayMissWrites = running.changeLog().missesWritesOfEarlierVersions()
-                && membersOf(state).stream()
-                        .anyMatch(member -> !member.hasRole(ROLE) && !ReleaseRoles.hostsNothing(member.getRoles()));
         for (LocalView<?> view : views.all()) {
             String name = view.tableName().view();
             List<Address> ranking = WorkerChoice.rank(view.tableName(), findCandidates(view.tableName(), state));
             boolean isSuperseded =
                     views.workerOf(view).filter(ViewWorker::hasBeenSuperseded).isPresent();
             boolean isChosen = choice.shouldRun(view.tableName(), ranking.indexOf(cluster.selfAddress()), isSuperseded);
-            boolean isBlocked = !canTrustRows(view, mayMissWrites);
-            view.setObstacle(isBlocked ? EARLIER_VERSION : null);
-            views.setAssigned(view, isChosen && !isBlocked);
+            views.setAssigned(view, isChosen);
             if (ranking.size() > 1) {
                 views.workerOf(view)
                         .flatMap(ViewWorker::filler)
@@ -284,9 +267,7 @@ public final class NodeViews implements AutoCloseable {
             }
             CompletableFuture<Table> build =
                     firstBuilds.computeIfAbsent(name, any -> view.monitor().whenReady(table -> true));
-            if (isBlocked) {
-                build.cancel(false); // Waiting for this view would stop the upgrade that it needs.
-            } else if (rebuilds.getOrDefault(name, build).isDone()) {
+            if (rebuilds.getOrDefault(name, build).isDone()) {
                 rebuilds.put(name, view.monitor().whenReady(table -> true));
             }
             if (isBuilding(view)) {
@@ -314,25 +295,6 @@ public final class NodeViews implements AutoCloseable {
         if (choice.onListed(declared, tables, System.nanoTime())) {
             onTableGone.run();
         }
-    }
-
-    /**
-     * Discards the rows when a member of an earlier version appears, and again when the last one has gone, because a
-     * worker that noticed it later may have begun a new table. Returns whether both are over.
-     */
-    private boolean canTrustRows(LocalView<?> view, boolean mayMissWrites) {
-        String name = view.tableName().view();
-        Discard last = discards.get(name);
-        boolean isDue = last == null
-                ? mayMissWrites
-                : last.result().isCompletedExceptionally()
-                        || (last.result().isDone() && last.isBesideEarlierVersion() != mayMissWrites);
-        if (isDue) {
-            discards.put(name, new Discard(view.discardRows(), mayMissWrites));
-        } else if (last != null && last.result().isDone() && !mayMissWrites) {
-            discards.remove(name);
-        }
-        return !discards.containsKey(name);
     }
 
     private List<Address> findCandidates(TableName table, CurrentClusterState state) {

@@ -175,11 +175,6 @@ final class SimulatedViewHost implements ViewHost, ChangeLog, CommittedStates.So
     }
 
     @Override
-    public boolean missesWritesOfEarlierVersions() {
-        return false;
-    }
-
-    @Override
     public CommittedStates.Revision readState(String persistenceId) {
         CommittedStates.Revision revision = reads.readState(persistenceId);
         readChangeCounts.put(persistenceId, reads.changeCountOf(persistenceId));

@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -37,25 +36,9 @@ class MemberQueryClientTest {
 
     @Test
     @Tag("slow")
-    void a_member_of_an_earlier_release_is_listed_as_missing_and_not_queried() {
-        AtomicInteger questions = new AtomicInteger();
-        MemberQueryClient queryClient =
-                member("other", question -> List.of(new Line("number " + questions.incrementAndGet())));
-
-        MemberQueryClient.QueryResult queryResult = queryClient.queryAll(AdminJson.newObject());
-
-        assertThat(queryResult.missing())
-                .extracting(MissingMember::reason)
-                .containsExactly("runs an earlier release of Muster, and was not asked");
-        assertThat(questions).hasValue(0);
-    }
-
-    @Test
-    @Tag("slow")
     void a_member_that_cannot_change_log_levels_reports_the_reason() {
-        MemberQueryClient queryClient = member(
-                AdminRoutes.ROLE,
-                question -> List.of(LogLevels.setLevel(new NOPLoggerFactory(), "dev.muster", "debug")));
+        MemberQueryClient queryClient =
+                member(question -> List.of(LogLevels.setLevel(new NOPLoggerFactory(), "dev.muster", "debug")));
 
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(
@@ -68,7 +51,7 @@ class MemberQueryClientTest {
     @Test
     @Tag("slow")
     void a_query_completes_even_if_the_querying_node_stops_before_the_reply() {
-        MemberQueryClient queryClient = member(AdminRoutes.ROLE, question -> List.of());
+        MemberQueryClient queryClient = member(question -> List.of());
         kit.system()
                 .classicSystem()
                 .actorSelection("/system/" + AdminActor.NAME)
@@ -94,11 +77,10 @@ class MemberQueryClientTest {
         assertThat(answer.path("rows").size() + answer.path("omitted").asInt()).isEqualTo(1000);
     }
 
-    private MemberQueryClient member(String role, Function<JsonNode, List<? extends Record>> answers) {
+    private MemberQueryClient member(Function<JsonNode, List<? extends Record>> answers) {
         kit = ActorTestKit.create(ConfigFactory.parseString("""
                 pekko.actor.provider = cluster
-                pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
-                pekko.cluster.roles = ["%s"]""".formatted(role)));
+                pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }"""));
         ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(AdminActor.props(answers.andThen(CompletableFuture::completedFuture)), AdminActor.NAME);
         return new MemberQueryClient(kit.system());

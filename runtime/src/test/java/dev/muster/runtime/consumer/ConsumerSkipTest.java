@@ -28,17 +28,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.apache.pekko.actor.Address;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.UniqueAddress;
-import org.apache.pekko.util.Version;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
-import scala.jdk.javaapi.CollectionConverters;
 
 /** Skips events on a real node. All three kinds of consumer fail on a negative amount. */
 class ConsumerSkipTest {
@@ -221,22 +215,6 @@ class ConsumerSkipTest {
 
             awaitOutput(node, 1L, 2L);
         }
-    }
-
-    @Test
-    @Tag("real-time")
-    void a_member_of_an_earlier_version_prevents_skips() {
-        Member earlier = new Member(
-                new UniqueAddress(new Address("pekko", "shop", "127.0.0.1", 7355), 1L),
-                1,
-                MemberStatus.up(),
-                CollectionConverters.asScala(List.of("dc-default", Consumers.STRIPES_ROLE))
-                        .toSet(),
-                Version.Zero());
-
-        assertThat(NodeConsumerHost.whySkipsCannotBeStored(List.of(earlier), false)
-                        .orElseThrow())
-                .contains("127.0.0.1:7355", "finish the upgrade");
     }
 
     @Test

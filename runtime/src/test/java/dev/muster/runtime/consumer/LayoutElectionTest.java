@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.consumer.LayoutElection.Vote;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,29 +22,15 @@ class LayoutElectionTest {
     })
     void the_votes_of_the_shares_determine_the_layout(
             boolean keepsRollback, Vote other, @Nullable ShareLayout expected) {
-        LayoutElection election = new LayoutElection(() -> true, keepsRollback);
+        LayoutElection election = new LayoutElection(keepsRollback);
 
         assertThat(election.runRound(() -> completedFuture(List.of(Vote.FREE, other))))
                 .isCompletedWithValue(expected);
     }
 
     @Test
-    void ranges_chosen_because_of_an_older_member_are_kept_after_it_leaves() {
-        AtomicBoolean isUpgraded = new AtomicBoolean();
-        LayoutElection election = new LayoutElection(isUpgraded::get, false);
-        election.onOffsetRead(null);
-        assertThat(election.currentVote()).isEqualTo(Vote.UNKNOWN);
-
-        assertThat(election.runRound(() -> completedFuture(List.of(Vote.FREE))))
-                .isCompletedWithValue(ShareLayout.RANGES);
-        isUpgraded.set(true);
-
-        assertThat(election.currentVote()).isEqualTo(Vote.RANGES);
-    }
-
-    @Test
     void a_share_votes_free_only_after_reading_its_offset() {
-        LayoutElection election = new LayoutElection(() -> true, false);
+        LayoutElection election = new LayoutElection(false);
         assertThat(election.currentVote()).isEqualTo(Vote.UNKNOWN);
 
         election.onOffsetRead(null);

@@ -49,17 +49,10 @@ class JoinCompatibilityTest {
     }
 
     @Test
-    void reports_the_first_protocol_entry_that_differs_on_an_earlier_release() {
-        Hello.Response more =
-                ofFirstRelease(response("demo", "h2", List.of("Counter/add", "Counter/get", "Counter/set"), 256));
-        Hello.Response fewer = ofFirstRelease(response("demo", "h2", List.of("Counter/get", "Counter/set"), 256));
+    void a_seed_whose_protocol_cannot_be_compared_is_too_old() {
+        Hello.Response theirs = ofFirstRelease(response("demo", "h2", List.of("Counter/get", "Counter/set"), 256));
 
-        assertThat(findIncompatibility("a:1", OWN, more))
-                .hasValue("seed a:1 has a different protocol table: only the seed has [Counter/set]; it runs "
-                        + "an earlier version of Muster, so keep the entities and messages the same on all "
-                        + "nodes until all of them run this version");
-        assertThat(findIncompatibility("a:1", OWN, fewer))
-                .hasValueSatisfying(text -> assertThat(text).contains("only this node has [Counter/add]"));
+        assertThat(findIncompatibility("a:1", OWN, theirs)).hasValue(UpgradeGuard.describeTooOld("seed a:1"));
     }
 
     @Test
@@ -197,13 +190,11 @@ class JoinCompatibilityTest {
                 .mapToObj("A_CONSTANT_WITH_QUITE_A_LONG_NAME_%03d"::formatted)
                 .collect(Collectors.joining(","));
         Hello.Response own = response("demo", "h1", List.of("Paint.Colour enum " + constants), 256);
-        Hello.Response more =
-                ofFirstRelease(response("demo", "h2", List.of("Paint.Colour enum " + constants + ",LAST"), 256));
+        Hello.Response more = response("demo", "h2", List.of("Paint.Colour enum " + constants + ",LAST"), 256);
 
         assertThat(roundTrip(more)).isEqualTo(more);
-        assertThat(findIncompatibility("a:1", own, (Hello.Response) roundTrip(more)))
-                .hasValueSatisfying(
-                        text -> assertThat(text).contains("only this node has [Paint.Colour enum A_CONSTANT"));
+        assertThat(more.protocolSummary().lines())
+                .isNotEqualTo(own.protocolSummary().lines());
     }
 
     @Test
@@ -211,14 +202,11 @@ class JoinCompatibilityTest {
         List<String> table = IntStream.range(0, 2_000)
                 .mapToObj(i -> "Message%05d ".formatted(i) + "\u00e4\ud83d\ude00".repeat(1_000))
                 .toList();
-        Hello.Response own = response("demo", "h1", table, 256);
-        Hello.Response other = ofFirstRelease(response("demo", "h2", table, 256));
+        Hello.Response other = response("demo", "h2", table, 256);
 
         assertThat(new HelloSerializer(system).toBinary(other)).hasSizeLessThan(200_000);
         assertThat(roundTrip(other)).isEqualTo(other);
-        assertThat(findIncompatibility("a:1", own, other))
-                .hasValueSatisfying(
-                        text -> assertThat(text).contains("entries are the same, so the difference is in a later"));
+        assertThat(other.protocolSummary().isComplete()).isFalse();
     }
 
     @Test

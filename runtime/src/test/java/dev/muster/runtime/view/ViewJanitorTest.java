@@ -90,10 +90,5 @@ class ViewJanitorTest {
         public Feed follow(String entityType, IdSource source, String offset) {
             throw new UnsupportedOperationException();
         }
-
-        @Override
-        public boolean missesWritesOfEarlierVersions() {
-            return false;
-        }
     }
 }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each signal is stored as a reminder whose request is the signal, so that release checks and inspection treat it
  * like any other stored request. The workflow reads the signal when it reaches the step. The reminder also fires
- * periodically and is then set again. That matters only on a node with an older version of Muster, which does not read
- * these reminders directly and receives the signal this way.
+ * periodically and is then set again. That matters only after a return to an older version of Muster, which does not
+ * read these reminders directly and receives the signal this way.
  *
  * <p>The reminder is named after the step for {@code waitFor}. For {@code waitForAny} it is named after the signal's
  * type, because several steps may wait for that type.

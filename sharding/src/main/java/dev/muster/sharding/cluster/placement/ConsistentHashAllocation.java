@@ -3,7 +3,6 @@ package dev.muster.sharding.cluster.placement;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.cluster.release.MessageRoles;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -253,8 +252,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             balancing.suspend(typeName);
             return Futures.successful(Set.of());
         }
-        ShardLayout layout = new ShardLayout(
-                placement.get(), hosted, parseShardIds(rebalanceInProgress), peers, allHostsReport(state));
+        ShardLayout layout = new ShardLayout(placement.get(), hosted, parseShardIds(rebalanceInProgress), peers);
         SortedSet<ShardId> due = balancing.shardsToMove(typeName, policy, layout);
         if (due.isEmpty()) {
             return Futures.successful(Set.of());
@@ -272,19 +270,6 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             moveStats.record(cause, quiesced.size());
             return quiesced.stream().map(ShardId::toString).collect(Collectors.toUnmodifiableSet());
         }));
-    }
-
-    /**
-     * If this node lacks the role itself, as in a plain Pekko application, all members are assumed to run the same
-     * release.
-     */
-    private boolean allHostsReport(CurrentClusterState state) {
-        for (Member member : state.getMembers()) {
-            if (TypeRoles.hostsType(member.getRoles(), typeName) && !member.hasRole(MessageRoles.LOAD_REPORTS)) {
-                return !cluster.getSelfRoles().contains(MessageRoles.LOAD_REPORTS);
-            }
-        }
-        return true;
     }
 
     /** Filters out the regions of members that only coordinate the entity type and do not host it. */

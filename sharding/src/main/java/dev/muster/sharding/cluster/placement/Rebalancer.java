@@ -140,8 +140,7 @@ final class Rebalancer {
     }
 
     private boolean isUsageKnown(ShardLayout layout) {
-        return layout.allHostsReport()
-                && reportedHosts.containsAll(layout.shardsByHost().keySet());
+        return reportedHosts.containsAll(layout.shardsByHost().keySet());
     }
 
     private void trackMembers(ShardLayout layout, long nowNanos) {

@@ -174,7 +174,7 @@ public final class ShardBalancing {
     /** Also polls when the members change, because shards are then about to move. */
     private void pollIfDue(String typeName, CoordinatedType type, ShardLayout layout, long nowNanos) {
         boolean isDue = !layout.peers().equals(type.polledPeers) || nowNanos - type.polledNanos >= pollIntervalNanos;
-        if (isDue && layout.allHostsReport()) {
+        if (isDue) {
             type.polledPeers = layout.peers();
             type.polledNanos = nowNanos;
             for (PlacementHost host : layout.placement().hosts()) {

@@ -16,20 +16,17 @@ import java.util.TreeMap;
  * @param shardsByHost the shards on each registered address
  * @param moving the shards that are being handed off
  * @param peers the members that host the type
- * @param allHostsReport whether all those members run a version of Muster that sends a {@link LoadReport}
  */
 @Pure
 record ShardLayout(
         HomePlacement placement,
         Map<String, ? extends Collection<ShardId>> shardsByHost,
         Set<ShardId> moving,
-        List<PlacementMember> peers,
-        boolean allHostsReport) {
+        List<PlacementMember> peers) {
 
-    /** Returns whether every host can report its load, and neither a membership change nor a rollout is under way. */
+    /** Returns whether neither a membership change nor a rollout is under way. */
     boolean isStable() {
-        return allHostsReport
-                && peers.size() == shardsByHost.size()
+        return peers.size() == shardsByHost.size()
                 && peers.stream()
                         .allMatch(peer -> peer.eligibility() == PlacementMember.Eligibility.ELIGIBLE
                                 && shardsByHost.containsKey(peer.address()));

@@ -2,7 +2,6 @@ package dev.muster.sharding.cluster.placement;
 
 import static dev.muster.sharding.cluster.placement.ConsistentHashAllocation.hostAndPort;
 
-import dev.muster.sharding.cluster.release.MessageRoles;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -102,11 +101,9 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     private void broadcast(StoreAccessReport report) {
         for (Member member : cluster.state().getMembers()) {
-            if (member.hasRole(MessageRoles.STORE_REPORTS)) {
-                getContext()
-                        .actorSelection(getSelf().path().toStringWithAddress(member.address()))
-                        .tell(report, getSelf());
-            }
+            getContext()
+                    .actorSelection(getSelf().path().toStringWithAddress(member.address()))
+                    .tell(report, getSelf());
         }
     }
 }

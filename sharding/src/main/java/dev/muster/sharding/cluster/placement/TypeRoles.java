@@ -15,8 +15,8 @@ import java.util.TreeSet;
  * Encodes the entity types that a member hosts as cluster roles, which Pekko gossips: {@code muster:hosts:Cart}, or
  * {@code muster:remembers:Cart} for a type with {@link Remember#ENTITIES}, a setting that the type's coordinator needs.
  *
- * <p>A member that hosts no types has the role with an empty type name. A member with none of these roles runs a
- * release that predates them, and is assumed to host every type.
+ * <p>A member that hosts no types has the role with an empty type name. A member with none of these roles is a
+ * plain Pekko application, and is assumed to host every type.
  */
 public final class TypeRoles {
     private static final String HOSTS_PREFIX = ReleaseRoles.HOSTS_PREFIX;

@@ -57,7 +57,7 @@ public final class OtherMembers {
     /**
      * Blocks until each of them has left, or has confirmed that it stores only what this release can read.
      *
-     * @return a member that did neither in time, or whose version of Muster cannot confirm
+     * @return a member that did neither in time
      */
     public Optional<Member> findUnrestricted(Duration timeout) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -66,9 +66,8 @@ public final class OtherMembers {
             Optional<Member> next = members().stream()
                     .filter(member -> isOther(member) && !confirmed.contains(member.uniqueAddress()))
                     .findFirst();
-            if (next.isEmpty()
-                    || !next.get().hasRole(MessageRoles.NARROWER_READERS)
-                    || System.nanoTime() - deadlineNanos >= 0) {
+            if (next.isEmpty() || System.nanoTime() - deadlineNanos >= 0) {
+
                 return next;
             }
             if (confirms(next.get())) {

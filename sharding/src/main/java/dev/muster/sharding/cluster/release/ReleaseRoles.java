@@ -3,10 +3,7 @@ package dev.muster.sharding.cluster.release;
 import dev.muster.membership.swim.MembershipView;
 import java.util.Collection;
 
-/**
- * The cluster role with which a member advertises its protocol hash. Members on the first version of Muster have no
- * such role, and are treated as having the same hash.
- */
+/** The cluster role with which a member advertises its protocol hash. */
 public final class ReleaseRoles {
     /**
      * The prefix of the role for each entity type that a member hosts. The prefix alone is the role of a member that
@@ -31,15 +28,6 @@ public final class ReleaseRoles {
                 .map(role -> role.substring(PROTOCOL_PREFIX.length()))
                 .findFirst()
                 .orElse("");
-    }
-
-    /**
-     * Returns whether a member with these roles runs the first version of Muster, which advertises no protocol hash.
-     * Every member has a data center role, so no roles at all mean that the member has just joined and this node has
-     * not seen it yet.
-     */
-    public static boolean predatesProtocolRole(Collection<String> roles) {
-        return !roles.isEmpty() && protocolHash(roles).isEmpty();
     }
 
     /**

@@ -81,7 +81,7 @@ final class GracefulLeave {
         }
     }
 
-    /** Returns the other members that are reachable, are not shutting down, and can take their requests back. */
+    /** Returns the other members that are reachable and are not shutting down. */
     Set<NodeId> stayingMembers() {
         CurrentClusterState state = Cluster.get(node.system()).state();
         Set<NodeId> staying = new HashSet<>();
@@ -90,8 +90,7 @@ final class GracefulLeave {
             if (STAYING_STATUSES.contains(member.status())
                     && !state.getUnreachable().contains(member)
                     && !id.equals(node.self())
-                    && !otherLeavers.contains(id)
-                    && node.supportsBackPressure(id)) {
+                    && !otherLeavers.contains(id)) {
                 staying.add(id);
             }
         }
@@ -116,9 +115,7 @@ final class GracefulLeave {
         long undeliveredBefore = countUndelivered();
         node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
         if (!Cluster.get(node.system()).isTerminated() && node.lease().isValid()) {
-            otherMembers()
-                    .filter(node::supportsBackPressure)
-                    .forEach(other -> node.streamsTo(other).send(0, StreamItem.Leaving.INSTANCE));
+            otherMembers().forEach(other -> node.streamsTo(other).send(0, StreamItem.Leaving.INSTANCE));
         }
         return CompletableFuture.completedFuture(Done.done());
     }

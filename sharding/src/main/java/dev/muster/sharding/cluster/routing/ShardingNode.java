@@ -9,7 +9,6 @@ import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.MessageRoles;
-import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
@@ -21,12 +20,9 @@ import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.AskRegistry;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EndedAttempt;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,8 +51,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
- * to other nodes, and the {@link ShardControlActor}. It also derives the features that other members support from their
- * roles. Thread safe.
+ * to other nodes, and the {@link ShardControlActor}. Thread safe.
  */
 public final class ShardingNode implements TransportHandler, WorkflowFeatures, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
@@ -420,40 +415,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         return MessageRoles.maxMessageBytes(rolesOf(node));
     }
 
-    /**
-     * Every release that advertises a protocol hash supports the {@code NOT_YET} status. If this node advertises none,
-     * as in a plain Pekko application, all members are assumed to run the same release.
-     */
-    @Override
-    public boolean supportsNotYetStatus(NodeId node) {
-        return !ReleaseRoles.predatesProtocolRole(rolesOf(node))
-                || ReleaseRoles.protocolHash(cluster.selfMember().getRoles()).isEmpty();
-    }
-
-    @Override
-    public boolean supportsStoredReplies() {
-        return allMembersMatch(this::supportsIdempotencyKeys);
-    }
-
-    @Override
-    public boolean supportsOutboxAndReminders() {
-        return allMembersMatch(this::supportsOutboxMessages);
-    }
-
-    /** Earlier releases cannot read stored trace contexts, so none are stored while a rollback must remain possible. */
+    /** The oldest version of Muster cannot read stored trace contexts, and an operator may want to return to it. */
     @Override
     public boolean supportsStoredTraces() {
-        return !keepsRollback && allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.STORED_TRACES));
-    }
-
-    @Override
-    public boolean supportsWorkflowGraphs() {
-        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.WORKFLOW_GRAPHS));
-    }
-
-    @Override
-    public boolean supportsOpenWorkflowSteps() {
-        return allMembersMatch(roles -> hasRoleIfSelfHasIt(roles, MessageRoles.OPEN_WORKFLOW_STEPS));
+        return !keepsRollback;
     }
 
     @Override
@@ -486,41 +451,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
             }
         }
         return true;
-    }
-
-    @Override
-    public boolean supportsKey(NodeId node, DeliveryKey key) {
-        Set<String> roles = rolesOf(node);
-        if (key instanceof WatchKey) {
-            return hasRoleIfSelfHasIt(roles, MessageRoles.WATCHES);
-        }
-        return key instanceof IdempotencyKey ? supportsIdempotencyKeys(roles) : supportsOutboxMessages(roles);
-    }
-
-    @Override
-    public boolean supportsBackPressure(NodeId node) {
-        return hasRoleIfSelfHasIt(rolesOf(node), MessageRoles.BACK_PRESSURE);
-    }
-
-    private boolean supportsOutboxMessages(Set<String> roles) {
-        return hasRoleIfSelfHasIt(roles, MessageRoles.STORED_MESSAGES);
-    }
-
-    /**
-     * If this node lacks the role itself, as in a plain Pekko application, all members are assumed to run the same
-     * release.
-     */
-    private boolean hasRoleIfSelfHasIt(Set<String> roles, String role) {
-        return roles.contains(role) || !cluster.selfMember().getRoles().contains(role);
-    }
-
-    /**
-     * Idempotency keys were introduced together with chunked messages, whose size limit members advertise as a role. If
-     * this node advertises no limit, as in a plain Pekko application, all members are assumed to run the same release.
-     */
-    private boolean supportsIdempotencyKeys(Set<String> roles) {
-        return MessageRoles.maxMessageBytes(roles) > 0
-                || MessageRoles.maxMessageBytes(cluster.selfMember().getRoles()) == 0;
     }
 
     private Set<String> rolesOf(NodeId node) {

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  * is the same on all nodes, so Artery compresses the recipient to four bytes. It never throws, whatever it receives.
  *
  * <p>A tell is queued even if there is no room for it. The credit then {@linkplain PauseTracker pauses} further tells at
- * their sender. A sender of an earlier release cannot pause them, so its credit is delayed instead.
+ * their sender.
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
@@ -39,11 +39,6 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
     private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
-    /**
-     * A sender that cannot pause gets credit at least this often, because its stream also carries replies and flush
-     * markers.
-     */
-    private static final Duration MAX_CREDIT_WITHHOLDING = Duration.ofSeconds(1);
 
     private final StreamTransport transport;
     private final Binding binding;
@@ -67,7 +62,6 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         private final ChunkAssembler assembler = new ChunkAssembler();
         private final PauseTracker pauseTracker;
         private Pauses announcedPauses = Pauses.NONE;
-        private long lastCreditNanos = System.nanoTime();
         private ActorRef creditTo;
 
         SenderState(NodeId node, long session, PauseTracker pauseTracker, ActorRef creditTo) {
@@ -213,19 +207,12 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         if (!pauses.isEmpty() && !getTimers().isTimerActive(Tick.REVIEW_PAUSES)) {
             getTimers().startSingleTimer(Tick.REVIEW_PAUSES, Tick.REVIEW_PAUSES, PAUSE_REVIEW_INTERVAL);
         }
-        if (!pauses.isEmpty() && !binding.handler().supportsBackPressure(senderState.node)) {
-            if (nowNanos - senderState.lastCreditNanos < MAX_CREDIT_WITHHOLDING.toNanos()) {
-                return;
-            }
-            pauses = Pauses.NONE;
-        }
         if (!pauses.equals(senderState.announcedPauses)) {
             senderState.announcedPauses = pauses;
             senderState.window.requestCredit();
         }
         Optional<StreamPosition> acknowledged = senderState.window.pollCredit(nowNanos);
         if (acknowledged.isPresent()) {
-            senderState.lastCreditNanos = nowNanos;
             senderState.creditTo.tell(
                     new StreamCredit(
                             transport.self(),

@@ -118,7 +118,7 @@ public final class OutboundStream implements Runnable {
         this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
         this.receiver = new RemoteReceiver(transport, destination.node());
         this.unsent = new UnsentItems(transport.budget());
-        this.sequencer = new SendSequencer(receiver::needsChunking, unsent);
+        this.sequencer = new SendSequencer(item -> item.payloadBytes() > MAX_BATCH_BYTES, unsent);
     }
 
     int number() {
@@ -453,7 +453,7 @@ public final class OutboundStream implements Runnable {
     }
 
     /**
-     * Encodes a message. If it cannot be encoded or the receiver does not support it, notifies its sender and returns
+     * Encodes a message. If it cannot be encoded or is too large for the receiver, notifies its sender and returns
      * null. Also returns null for an ask that is no longer waiting.
      */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
@@ -462,17 +462,10 @@ public final class OutboundStream implements Runnable {
             return null;
         }
         try {
-            if (item instanceof StreamItem.Request request && !receiver.accepts(request)) {
-                unsent.remove(item);
-                receiver.retryUnsupported(request.delivery());
-                return null;
+            if (item instanceof StreamItem.Request request) {
+                receiver.requireWithinSizeLimit(request);
             }
-            return new EncodedItem(
-                    item,
-                    StreamItemCodec.write(
-                            item,
-                            transport.protocols(),
-                            () -> transport.handler().supportsBackPressure(destination.node())));
+            return new EncodedItem(item, StreamItemCodec.write(item, transport.protocols()));
         } catch (UnserializableMessage unserializable) {
             unsent.remove(item);
             receiver.rejectUnserializable(item, String.valueOf(unserializable.getMessage()));

@@ -5,7 +5,6 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
-import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -106,11 +105,7 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
 
     @Override
     public void requestRetry(RequestDelivery delivery, String reason) {
-        if (replyStream.receiver().supportsNotYetStatus()) {
-            fail(ReplyStatus.NOT_YET, reason);
-        } else {
-            replyEncoded(FailureCodec.legacyRetry(reason));
-        }
+        fail(ReplyStatus.NOT_YET, reason);
     }
 
     @Override

@@ -4,22 +4,19 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.MessageLimit;
-import dev.muster.sharding.foundation.request.DeliveryKey;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.WatchKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Represents the node at the other end of an outbound stream. It checks which messages that node accepts and whether
- * they need chunking, and fails those that cannot be sent. Thread safe.
+ * Represents the node at the other end of an outbound stream. It checks messages against that node's size limit, and
+ * fails those that cannot be sent. Thread safe.
  */
 final class RemoteReceiver {
     private final StreamTransport transport;
     private final NodeId node;
-    /** The size limit for chunked messages, or null until the node has advertised one. */
-    private volatile @Nullable MessageLimit chunkedLimit;
+    /** Null until the node has advertised its size limit. */
+    private volatile @Nullable MessageLimit advertisedLimit;
 
     RemoteReceiver(StreamTransport transport, NodeId node) {
         this.transport = transport;
@@ -30,29 +27,19 @@ final class RemoteReceiver {
         return node;
     }
 
-    boolean supportsNotYetStatus() {
-        return transport.handler().supportsNotYetStatus(node);
-    }
-
+    /** Returns the node's size limit, or this node's own for as long as that is unknown. */
     MessageLimit messageLimit() {
-        MessageLimit cached = chunkedLimit;
+        MessageLimit cached = advertisedLimit;
         if (cached != null) {
             return cached;
         }
         int maxBytes = transport.handler().maxMessageBytesOf(node);
-        MessageLimit limit = transport.protocols().remoteLimit(node.address(), maxBytes);
-        if (maxBytes > 0) {
-            chunkedLimit = limit;
+        if (maxBytes == 0) {
+            return transport.protocols().messageLimit();
         }
+        MessageLimit limit = MessageLimit.ofRemoteNode(node.address(), maxBytes);
+        advertisedLimit = limit;
         return limit;
-    }
-
-    boolean needsChunking(StreamItem item) {
-        if (item.payloadBytes() <= OutboundStream.MAX_BATCH_BYTES) {
-            return false;
-        }
-        messageLimit(); // Initializes the cached limit.
-        return chunkedLimit != null;
     }
 
     /**
@@ -62,29 +49,9 @@ final class RemoteReceiver {
      */
     void requireWithinSizeLimit(StreamItem.Request request) {
         RequestDelivery delivery = request.delivery();
-        if (delivery.request() instanceof EncodedValue encoded
-                && !transport.protocols().fitsEveryNodeLimit(encoded.cbor())) {
+        if (delivery.request() instanceof EncodedValue encoded && !MessageLimit.fitsEveryNode(encoded.cbor())) {
             messageLimit().requireFits(delivery.label() + ": " + encoded.name(), encoded.cbor());
         }
-    }
-
-    /**
-     * Checks the size like {@link #requireWithinSizeLimit}, and returns false if the node does not support the
-     * request's kind of key.
-     */
-    boolean accepts(StreamItem.Request request) {
-        requireWithinSizeLimit(request);
-        DeliveryKey key = request.delivery().key();
-        return key == null || transport.handler().supportsKey(node, key);
-    }
-
-    /** Makes the sender retry a request that the node's release does not support. */
-    void retryUnsupported(RequestDelivery delivery) {
-        String text = delivery.label() + " is on " + node.address() + ", whose release does not support "
-                + (delivery.key() instanceof IdempotencyKey
-                        ? "once(...)"
-                        : delivery.key() instanceof WatchKey ? "watches" : "thenSend(...)");
-        transport.replyExecutor().execute(() -> delivery.replyTo().requestRetry(delivery, text));
     }
 
     /** Fails a message that is too large or cannot be encoded. */

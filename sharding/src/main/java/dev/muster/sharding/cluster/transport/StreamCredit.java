@@ -6,7 +6,7 @@ import dev.muster.sharding.foundation.codec.Envelope;
 /**
  * Acknowledges that the receiver has consumed a stream up to a position, which allows the sender to send more.
  *
- * @param pauses the tells that the sender must keep; empty for earlier releases, which would reject the frame
+ * @param pauses the tells that the sender must keep
  */
 public record StreamCredit(
         NodeId from, long toUid, int stream, long session, StreamPosition acknowledged, Pauses pauses)

@@ -19,7 +19,6 @@ import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,11 +97,6 @@ public final class StreamItemCodec {
      * @throws UnserializableMessage if the item is a request that cannot be encoded
      */
     static Cbor write(StreamItem item, ProtocolRegistry protocols) {
-        return write(item, protocols, () -> false);
-    }
-
-    /** Like the above, for a receiver that may accept an empty fingerprint, which earlier releases do not. */
-    static Cbor write(StreamItem item, ProtocolRegistry protocols, BooleanSupplier acceptsEmptyFingerprint) {
         FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
         if (item instanceof StreamItem.Request request) {
             RequestDelivery delivery = request.delivery();
@@ -113,7 +107,7 @@ public final class StreamItemCodec {
                     .writeVarint(delivery.replyTo().correlationId());
             WireFields.write(delivery.encodeRequest(protocols), out);
             writeKey(delivery.key(), out);
-            writeOptionalFields(delivery, acceptsEmptyFingerprint, out);
+            writeOptionalFields(delivery, out);
         } else if (item instanceof StreamItem.Reply reply) {
             out.writeVarint(reply.correlationId());
             WireFields.write(reply.answer(), out);
@@ -175,10 +169,9 @@ public final class StreamItemCodec {
 
     /**
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
-     * attempts. An ask without a key has the query flag in place of the last two. Earlier releases skip the fields they do not know.
+     * attempts. An ask without a key has the query flag in place of the last two.
      */
-    private static void writeOptionalFields(
-            RequestDelivery delivery, BooleanSupplier acceptsEmptyFingerprint, FrameWriter out) {
+    private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
         long remainingMillis = delivery.replyTo().remainingMillis();
         if (remainingMillis < 0) {
             writeTrace(delivery, out);
@@ -187,9 +180,8 @@ public final class StreamItemCodec {
             if (delivery.key() == null && delivery.isQuery()) {
                 out.writeVarint(QUERY_FLAG);
             }
-            RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
-            if (fingerprint != null
-                    || (delivery.key() instanceof IdempotencyKey && acceptsEmptyFingerprint.getAsBoolean())) {
+            if (delivery.key() instanceof IdempotencyKey key) {
+                RequestFingerprint fingerprint = key.fingerprint();
                 out.writeBytes(fingerprint == null ? new byte[0] : fingerprint.toBytes());
                 if (delivery.replyTo() instanceof ExpiringAsk ask) {
                     out.writeVarint(ask.callerRemainingMillis());

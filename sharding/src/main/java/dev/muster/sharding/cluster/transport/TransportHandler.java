@@ -2,13 +2,12 @@ package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.request.Admission;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 
 /**
- * Connects the transport to the routing layer: it handles the messages from other nodes and reports which features
- * those nodes support. Each inbound stream calls it with one message at a time. It must not block.
+ * Connects the transport to the routing layer: it handles the messages from other nodes and reports their
+ * message size limits. Each inbound stream calls it with one message at a time. It must not block.
  */
 public interface TransportHandler {
     /**
@@ -48,23 +47,9 @@ public interface TransportHandler {
 
     /**
      * Returns the message size limit that a node advertises. Returns 0 if the node is not yet a member in this node's
-     * view, or runs an earlier release that accepts only single-frame messages. Called from any thread.
+     * view, or is a plain Pekko application. Called from any thread.
      */
     int maxMessageBytesOf(NodeId node);
-
-    /** Returns whether a node supports requests with this kind of key. Called from any thread. */
-    boolean supportsKey(NodeId node, DeliveryKey key);
-
-    /**
-     * Returns whether a node understands the {@code NOT_YET} reply status, which the first release does not. Called
-     * from any thread.
-     */
-    boolean supportsNotYetStatus(NodeId node);
-
-    /** Returns whether a node takes back its queued requests and pauses them when told to. Called from any thread. */
-    default boolean supportsBackPressure(NodeId node) {
-        return true;
-    }
 
     /** Called when a node has been removed, so that the asks sent to it can be failed. */
     void onNodeRemoved(NodeId node);

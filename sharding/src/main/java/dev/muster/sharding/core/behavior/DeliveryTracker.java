@@ -18,7 +18,6 @@ import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.RetryState;
 import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -218,22 +217,14 @@ public final class DeliveryTracker {
      * Returns the changes to the delivery state for the write that the behavior has started. If the reply is stored,
      * this also runs the reply function, but only after every check that could still prevent the write.
      *
-     * @param supportsMessages whether all members can read outbox, inbox and reminder entries, and not only stored
-     *     replies
      * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
      * @param trace the trace context to store with new messages and reminders
      * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
      * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
-     * @throws ReleaseMismatchException if a member could not read the entries
      * @throws WriteBlockedException if the outbox is full
      */
     public DeliveryRecord prepareWrite(
-            EntityBehavior behavior,
-            Instant now,
-            boolean supportsMessages,
-            boolean isFromCaller,
-            String trace,
-            Runnable applyEvents) {
+            EntityBehavior behavior, Instant now, boolean isFromCaller, String trace, Runnable applyEvents) {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
@@ -246,10 +237,6 @@ public final class DeliveryTracker {
             entries.add(deferred.toReminder(nowMillis));
         }
         behavior.pendingDeliveryEntries().forEach(entry -> entries.add(entry.withTraceContext(trace)));
-        if (!supportsMessages && (!entries.isEmpty() || currentInput instanceof KeyedMessage)) {
-            throw new ReleaseMismatchException(
-                    "a member runs a release that does not support thenSend(...) and reminders");
-        }
         if (DeliveryState.hasTombstone(entries)) {
             requireErasable();
         } else if (!behavior.pendingDeliveryEntries().isEmpty()) {
@@ -276,9 +263,8 @@ public final class DeliveryTracker {
         }
         if (deliveryState != null || !entries.isEmpty() || !answered.isEmpty()) {
             getOrCreateState().expireReplies(nowMillis);
-            pendingChanges = supportsMessages
-                    ? getOrCreateState().prepareWrite(entries, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis))
-                    : new DeliveryRecord(0, answered, List.of());
+            pendingChanges =
+                    getOrCreateState().prepareWrite(entries, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis));
         }
         return pendingChanges;
     }

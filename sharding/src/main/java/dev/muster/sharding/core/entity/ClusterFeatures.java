@@ -5,17 +5,10 @@ import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The features that all members and the store support. Data that needs a missing feature must not be stored or sent.
- */
+/** What may be stored, given the store and the releases that a rollback can bring back. */
 public interface ClusterFeatures {
-    /** Returns whether all members can read stored replies to idempotent requests. */
-    boolean supportsStoredReplies();
 
-    /** Returns whether all members can read outbox messages and reminders. */
-    boolean supportsOutboxAndReminders();
-
-    /** Returns whether all members can read the trace contexts stored with outbox messages and reminders. */
+    /** Returns whether trace contexts may be stored with outbox messages and reminders. */
     default boolean supportsStoredTraces() {
         return true;
     }

@@ -80,10 +80,7 @@ final class InputDispatcher {
      */
     boolean storeDeliveryProgress(EntityInstance instance) {
         MessageRelay relay = instance.relayIfPresent();
-        if (relay == null
-                || !relay.hasUnstoredProgress()
-                || !instance.hasLease()
-                || !typeContext.features().supportsOutboxAndReminders()) {
+        if (relay == null || !relay.hasUnstoredProgress() || !instance.hasLease()) {
             return false;
         }
         instance.performInternalInput(relay, instance.behavior().storeDeliveryState());

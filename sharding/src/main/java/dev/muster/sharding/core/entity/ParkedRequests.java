@@ -422,9 +422,6 @@ final class ParkedRequests {
             return !isStored
                     && !isSuperseded
                     && encodeReply().status() != ReplyStatus.UNSERIALIZABLE
-                    && (key instanceof IdempotencyKey
-                            ? typeContext.features().supportsStoredReplies()
-                            : typeContext.features().supportsOutboxAndReminders())
                     && ReleaseGate.isReadableReply(typeContext, requestType, encodeReply());
         }
 

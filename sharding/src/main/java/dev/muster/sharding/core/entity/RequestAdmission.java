@@ -62,11 +62,6 @@ final class RequestAdmission {
         if (request == null || delivery.key() == null) {
             return request;
         }
-        if (!typeContext.features().supportsStoredReplies()) {
-            RequestRejector.rejectUntilRolloutEnds(
-                    delivery, new ReleaseMismatchException("a member runs a release that does not support once(...)"));
-            return null;
-        }
         ParkedRequests parked = instance.parkedIfPresent();
         DeliveryTracker tracker = instance.getOrCreateTracker();
         if ((parked != null && parked.tryJoin(delivery, request))

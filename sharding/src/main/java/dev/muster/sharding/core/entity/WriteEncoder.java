@@ -119,7 +119,6 @@ final class WriteEncoder {
         DeliveryRecord changes = tracker.prepareWrite(
                 behavior,
                 typeContext.environment().now(),
-                typeContext.features().supportsOutboxAndReminders(),
                 isFromCaller,
                 trace,
                 () -> applyEvents(behavior, observation, events));

@@ -7,8 +7,7 @@ import dev.muster.sharding.UnserializableMessage;
 /**
  * The maximum encoded size of a request or reply. It applies to local and remote messages, and in tests.
  *
- * @param bytes from 64 KiB to 16 MiB, except for a node on an older version of Muster, which is limited by its frame
- *     size
+ * @param bytes from 64 KiB to 16 MiB
  * @param origin where the limit comes from, phrased as the end of the error message
  */
 public record MessageLimit(int bytes, String origin) {
@@ -35,12 +34,9 @@ public record MessageLimit(int bytes, String origin) {
         return new MessageLimit(bytes, "of " + CONFIG_KEY + " on " + address);
     }
 
-    /**
-     * Returns the limit of a node on an older version of Muster, which advertises none and accepts only what fits in
-     * one frame.
-     */
-    static MessageLimit ofLegacyNode(String address, int bytes) {
-        return new MessageLimit(bytes, "that " + address + " takes, as it is of a former release");
+    /** Returns whether a message is within the lowest limit that any node can have. */
+    public static boolean fitsEveryNode(Cbor encoded) {
+        return encoded.size() <= MIN_BYTES;
     }
 
     /** Checks a message against the limit in the default configuration, for tests that run without a node. */

@@ -41,7 +41,7 @@ public record EncodedReply(ReplyStatus status, String text, Cbor value) implemen
             Supplier<MessageLimit> receiverLimit) {
         try {
             Cbor encoded = protocol.encodeReply(request, value);
-            if (!protocols.fitsEveryNodeLimit(encoded)) {
+            if (!MessageLimit.fitsEveryNode(encoded)) {
                 String description = "the reply to " + WireNames.displayName(request);
                 protocols.messageLimit().requireFits(description, encoded);
                 receiverLimit.get().requireFits(description, encoded);

@@ -169,11 +169,6 @@ public final class FailureCodec {
         return parked.label() + " " + cause.text;
     }
 
-    /** Encodes a request for a retry for a caller that does not know {@link ReplyStatus#NOT_YET}. */
-    public static EncodedReply legacyRetry(String text) {
-        return EncodedReply.failure(ReplyStatus.NOT_OWNER, text + NOTHING_DONE);
-    }
-
     /** Shortens the text if necessary, because a reply that is too long loses its end. */
     private static String appendMarker(String text, String marker) {
         return Unicode.truncate(text, EncodedReply.MAX_TEXT_LENGTH - marker.length()) + marker;

@@ -517,14 +517,4 @@ public final class SimulatedNode
     public boolean isRetired(String typeName) {
         return retiredTypes.contains(typeName) && !gateways.containsKey(typeName);
     }
-
-    @Override
-    public boolean supportsStoredReplies() {
-        return true;
-    }
-
-    @Override
-    public boolean supportsOutboxAndReminders() {
-        return true;
-    }
 }

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.cluster.release.MessageRoles;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -50,8 +48,6 @@ final class ConsistentHashAllocationTest {
             """);
     private static final String[] ALL = names(0, SHARDS);
 
-    private final List<String> polled = new ArrayList<>();
-
     private ActorTestKit here;
     private ActorTestKit there;
     private ActorRef hereRegion;
@@ -60,10 +56,7 @@ final class ConsistentHashAllocationTest {
 
     @BeforeEach
     void startTwoNodes() {
-        here = ActorTestKit.create(
-                "muster",
-                ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of(MessageRoles.LOAD_REPORTS)))
-                        .withFallback(NODE));
+        here = ActorTestKit.create("muster", NODE);
         hereRegion = Adapter.toClassic(here.createTestProbe().ref());
         ExtendedActorSystem system = (ExtendedActorSystem) Adapter.toClassic(here.system());
         startThere("");
@@ -71,7 +64,7 @@ final class ConsistentHashAllocationTest {
                 system,
                 new ShardingSettings(SHARDS, 3),
                 "Cart",
-                new ShardBalancing(system.settings().config(), (address, type) -> polled.add(address), type -> false),
+                new ShardBalancing(system.settings().config(), (address, type) -> {}, type -> false),
                 leaving -> CompletableFuture.completedFuture(
                         leaving.values().stream().flatMap(Collection::stream).toList()));
     }
@@ -143,20 +136,6 @@ final class ConsistentHashAllocationTest {
                         .isCompleted())
                 .as("an answer that there is no host would be written as an error, for each shard")
                 .isFalse();
-    }
-
-    @Test
-    @Tag("slow")
-    void a_host_of_an_earlier_version_is_not_asked_for_its_load() {
-        joinCluster(here);
-        awaitUp(1);
-        join(rebalance(Set.of(), "1"));
-        joinCluster(there);
-        awaitUp(2);
-
-        join(allocation.rebalance(Map.of(hereRegion, seq("1"), thereRegion, seq("2")), Set.of()));
-
-        assertThat(polled).containsExactly(address(here));
     }
 
     @ParameterizedTest

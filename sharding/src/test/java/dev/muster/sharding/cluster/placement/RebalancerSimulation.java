@@ -24,7 +24,6 @@ final class RebalancerSimulation {
     final List<ShardId> moves = new ArrayList<>();
 
     final Rebalancer rebalancer;
-    boolean allHostsReport = true;
     boolean handOffsFail;
     long nowNanos;
 
@@ -78,7 +77,7 @@ final class RebalancerSimulation {
     }
 
     ShardLayout layout() {
-        return new ShardLayout(placement, hosted, Set.of(), List.copyOf(peers.values()), allHostsReport);
+        return new ShardLayout(placement, hosted, Set.of(), List.copyOf(peers.values()));
     }
 
     void run(Duration duration) {

@@ -86,17 +86,6 @@ class RebalancerTest {
     }
 
     @Test
-    void used_shards_stay_while_a_host_cannot_report() {
-        RebalancerSimulation cluster = sixShardsOnOneHost();
-
-        cluster.allHostsReport = false;
-        cluster.join(B);
-        cluster.run(LONG_ENOUGH);
-
-        assertThat(cluster.moves).isEmpty();
-    }
-
-    @Test
     void a_plan_whose_hand_offs_failed_is_made_again() {
         RebalancerSimulation cluster = sixShardsOnOneHost();
         cluster.join(B);

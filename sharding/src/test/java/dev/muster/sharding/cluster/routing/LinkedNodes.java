@@ -17,7 +17,6 @@ import dev.muster.sharding.foundation.codec.UpcastRegistry;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.AskTarget;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -68,10 +67,8 @@ final class LinkedNodes implements AutoCloseable {
         final Queue<RequestDelivery> sentAgain = new ConcurrentLinkedQueue<>();
         final Queue<String> returned = new ConcurrentLinkedQueue<>();
 
-        /** The maximum message size that the other node advertises, or 0 if it runs an earlier release. */
+        /** The maximum message size that the other node advertises, or 0 if it is not known as a member yet. */
         volatile int largestMessage = 1 << 24;
-        /** Whether the other node runs the first release. */
-        volatile boolean isOtherOfFirstRelease;
 
         /** The entities on this node that have no room. */
         final Set<String> fullEntities = ConcurrentHashMap.newKeySet();
@@ -116,11 +113,6 @@ final class LinkedNodes implements AutoCloseable {
         }
 
         @Override
-        public boolean supportsBackPressure(NodeId node) {
-            return !isOtherOfFirstRelease;
-        }
-
-        @Override
         public void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker flushMarker) {
             Taker present = taker;
             if (present != null) {
@@ -136,16 +128,6 @@ final class LinkedNodes implements AutoCloseable {
         @Override
         public int maxMessageBytesOf(NodeId node) {
             return largestMessage;
-        }
-
-        @Override
-        public boolean supportsKey(NodeId node, DeliveryKey key) {
-            return !isOtherOfFirstRelease;
-        }
-
-        @Override
-        public boolean supportsNotYetStatus(NodeId node) {
-            return !isOtherOfFirstRelease;
         }
 
         @Override

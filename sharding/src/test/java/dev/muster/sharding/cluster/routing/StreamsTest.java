@@ -163,37 +163,15 @@ class StreamsTest {
     }
 
     @Test
-    void a_member_of_the_first_release_receives_not_yet_as_not_owner() {
-        right.isOtherOfFirstRelease = true;
-        right.takes(Taking.each((by, delivery) -> delivery.replyTo().requestRetry(delivery, "too early")));
-        PendingAsk<Long> ask = left.ask("c1", LONG);
-
-        left.streamsTo(right).offer(1, 1, asking(ask, 1));
-
-        assertThat(ask)
-                .failsWithin(1, TimeUnit.MINUTES)
-                .withThrowableThat()
-                .withCauseInstanceOf(NotOwner.class)
-                .withMessageContaining("too early; nothing was done");
-    }
-
-    @Test
-    void a_key_is_sent_with_its_request_only_to_members_that_support_it() {
+    void a_key_is_sent_with_its_request() {
         IdempotencyKey key = new IdempotencyKey("order-1", 17);
         right.takes(Taking.each(
                 (by, delivery) -> delivery.replyTo().reply(Counter.Add.class, key.equals(delivery.key()) ? 1L : 0L)));
         PendingAsk<Long> known = left.ask("c1", LONG);
-        PendingAsk<Long> unknown = left.ask("c1", LONG);
         RequestDelivery plain = asking(known, 1);
 
         left.streamsTo(right).offer(1, 1, new RequestDelivery(plain.entityType(), "c1", plain.request(), known, key));
         assertThat(known).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1L);
-        left.isOtherOfFirstRelease = true;
-        RequestDelivery refused = new RequestDelivery(plain.entityType(), "c1", plain.request(), unknown, key);
-        unknown.setDelivery(refused);
-        left.streamsTo(right).offer(1, 1, refused);
-
-        await(() -> left.sentAgain.contains(refused));
     }
 
     @Test
@@ -433,14 +411,13 @@ class StreamsTest {
     }
 
     @Test
-    void a_node_of_an_earlier_release_receives_messages_without_chunking() {
+    void a_node_whose_limit_is_not_known_yet_receives_a_large_message() {
         left.largestMessage = 0;
-        Queue<String> arrived = sendLargeAndSmall(200_000);
+        Queue<String> arrived = sendLargeAndSmall(12 << 20);
 
         stalled.countDown();
-        await(() -> arrived.size() == 4);
 
-        assertThat(arrived).containsExactly("a small", "a large", "b small", "a small");
+        await(() -> arrived.contains("a large"));
     }
 
     @Test
@@ -448,7 +425,7 @@ class StreamsTest {
         right.takes(Taking.each((by, delivery) -> delivery.replyTo().reply(Counter.Add.class, by)));
         PendingAsk<Long> large = left.ask("c1", LONG);
         PendingAsk<Long> good = left.ask("c1", LONG);
-        left.largestMessage = 0;
+        left.largestMessage = 256 << 10;
 
         left.streamsTo(right).offer(1, 1, new RequestDelivery("Counter", "c1", bytes(300_000), large));
         left.streamsTo(right).offer(1, 1, asking(good, 5));
@@ -458,8 +435,9 @@ class StreamsTest {
                 .failsWithin(1, TimeUnit.MINUTES)
                 .withThrowableThat()
                 .withCauseInstanceOf(UnserializableMessage.class)
-                .withMessageContaining("Counter [c1]: Add has 300000 bytes, more than the 258048 that "
-                        + right.id().address() + " takes, as it is of a former release");
+                .withMessageContaining(
+                        "Counter [c1]: Add has 300000 bytes, more than the 262144 of muster.largest-message on "
+                                + right.id().address());
         assertThatExceptionOfType(UnserializableMessage.class)
                 .as("who tells something has no other way to learn it")
                 .isThrownBy(() -> left.streamsTo(right)
@@ -532,17 +510,6 @@ class StreamsTest {
                 .withCauseInstanceOf(dev.muster.sharding.Overloaded.class);
         assertThat(applied).hasValue(0);
         assertThat(right.tallies.unsentReplies.sum()).isZero();
-    }
-
-    @Test
-    void a_sender_of_an_earlier_release_is_delayed_but_not_starved() {
-        right.isOtherOfFirstRelease = true;
-        long startNanos = System.nanoTime();
-
-        Queue<Long> arrived = floodFullEntity(1_100);
-        await(() -> arrived.size() == 1_100);
-
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
     }
 
     @Test

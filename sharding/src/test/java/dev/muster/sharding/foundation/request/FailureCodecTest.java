@@ -73,9 +73,15 @@ class FailureCodecTest {
                         NOT_APPLIED,
                         null),
                 arguments(
-                        FailureCodec.legacyRetry("x"), frame(6, "x; nothing was done"), UNAVAILABLE, NOT_APPLIED, null),
+                        EncodedReply.failure(ReplyStatus.NOT_OWNER, "x; nothing was done"),
+                        frame(6, "x; nothing was done"),
+                        UNAVAILABLE,
+                        NOT_APPLIED,
+                        null),
                 arguments(
-                        FailureCodec.legacyRetry(returned(ReturnCause.STOPPED).text()),
+                        EncodedReply.failure(
+                                ReplyStatus.NOT_OWNER,
+                                returned(ReturnCause.STOPPED).text() + "; nothing was done"),
                         frame(6, "T [a] was stopped before it replied; nothing was done"),
                         UNAVAILABLE,
                         UNKNOWN,

@@ -1,0 +1,87 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.Release;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Current nodes and those that are older than {@link FormerMuster#PREVIOUS} refuse each other. */
+@Tag("slow")
+class TooOldReleaseIT {
+    private static final String TOO_OLD = "runs a version of Muster that is too old for a rolling upgrade";
+
+    @BeforeAll
+    static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.OLDEST);
+        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
+    }
+
+    @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.OLDEST)
+    void the_oldest_release_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_WORKFLOWS)
+    void the_release_with_workflows_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_POSTGRESQL)
+    void the_release_with_postgresql_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = Counter.class,
+            release = FormerMuster.WITH_POSTGRESQL,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void a_node_joins_only_when_the_last_member_has_reached_the_previous_release(Cluster cluster) {
+        Release previous = Release.of(Path.of(FormerMuster.PREVIOUS));
+        ClusterNode last = cluster.node("n2");
+        ClusterNode joiner = cluster.node("n3");
+        cluster.awaitAllUp();
+        UpgradeInFlightIT.replace(cluster, cluster.node("n1"), previous);
+        joiner.stop();
+
+        requireRefused(cluster, joiner, () -> joiner.restart(Release.present()), last.address() + " " + TOO_OLD);
+
+        UpgradeInFlightIT.replace(cluster, last, previous);
+        joiner.restart(Release.present());
+        cluster.awaitAllUp();
+    }
+
+    private static void requireFullStop(Cluster cluster) {
+        ClusterNode old = cluster.node("n2");
+        ClusterNode upgraded = cluster.node("n1");
+        cluster.awaitAllUp();
+        upgraded.stop();
+
+        requireRefused(cluster, upgraded, () -> upgraded.restart(Release.present()), TOO_OLD);
+
+        old.stop();
+        upgraded.restart();
+        cluster.awaitAllUp();
+
+        requireRefused(cluster, old, old::restart, "runs a newer Muster and refuses this version");
+        cluster.awaitAllUp();
+    }
+
+    private static void requireRefused(Cluster cluster, ClusterNode node, Runnable start, String reason) {
+        assertThatThrownBy(start::run).hasMessageContaining(reason);
+        cluster.await("the refused node has exited", Cluster.PATIENCE, () -> !node.isAlive());
+    }
+}

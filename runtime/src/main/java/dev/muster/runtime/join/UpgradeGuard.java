@@ -1,0 +1,152 @@
+package dev.muster.runtime.join;
+
+import dev.muster.membership.formation.FormationLauncher;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.MembershipView;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.store.CommitNoticeActor;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorIdentity;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Identify;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.pattern.Patterns;
+import org.slf4j.Logger;
+
+/**
+ * Keeps this node and nodes that are older than the previous release of Muster out of one cluster.
+ *
+ * <p>The previous release sends the same handshake as the one before it. It is recognized by its
+ * {@link CommitNoticeActor} instead, which it starts and advertises as a role in every configuration. Before a join,
+ * the {@link JoinHandshake} looks the actor up, on either side. That misses a member that does not answer, and a node
+ * that joins through a member of the previous release, so the roles are checked as well: a starting node fails if an
+ * old member is up, and a running node makes an old member leave.
+ */
+public final class UpgradeGuard extends AbstractActor {
+    /** Members of the previous release use each feature only with members that have its role. */
+    public static final List<String> ROLES = Stream.concat(
+                    Stream.of(CommitNoticeActor.ROLE),
+                    Stream.of(
+                                    "admin",
+                                    "back-pressure",
+                                    "consumer-skips",
+                                    "consumer-stripes",
+                                    "load-reports",
+                                    "narrower-readers",
+                                    "open-steps",
+                                    "store-reports",
+                                    "stored-messages",
+                                    "stored-traces",
+                                    "views",
+                                    "watches",
+                                    "workflow-graphs")
+                            .map(MembershipView.INTERNAL_ROLE_PREFIX::concat))
+            .toList();
+
+    static final String NAME = "muster-upgrade-guard";
+
+    private static final Logger LOG = OneLineLogger.of(UpgradeGuard.class);
+    private static final String PREVIOUS_RELEASE = "b0dbc0ff";
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+
+    private final Cluster cluster = Cluster.get(getContext().getSystem());
+
+    private UpgradeGuard() {}
+
+    /** Makes old members leave from now on. */
+    static void start(ExtendedActorSystem system) {
+        system.systemActorOf(Props.create(UpgradeGuard.class, UpgradeGuard::new), NAME);
+    }
+
+    /** Ignores an old member that is still joining or already leaving, because that one has to give way. */
+    static void requireNoOldMember(ActorSystem system) {
+        for (Member member : Cluster.get(system).state().getMembers()) {
+            if (isTooOld(member) && member.status().equals(MemberStatus.up())) {
+                throw new StartFailure(describeTooOld("member " + hostAndPort(member.address())));
+            }
+        }
+    }
+
+    /**
+     * Returns whether the node at an address is certainly too old; the stage never fails. A node that has not begun its
+     * formation may still start the actor, so it does not count.
+     */
+    static CompletionStage<Boolean> isTooOld(ActorSystem system, Address node) {
+        return hasActor(system, node, FormationLauncher.ACTOR_NAME)
+                .thenCompose(hasStarted -> hasStarted
+                        ? hasActor(system, node, CommitNoticeActor.NAME).thenApply(isFound -> !isFound)
+                        : CompletableFuture.completedFuture(false))
+                .exceptionally(noAnswer -> false);
+    }
+
+    private static boolean isTooOld(Member member) {
+        return !member.hasRole(CommitNoticeActor.ROLE);
+    }
+
+    private static CompletionStage<Boolean> hasActor(ActorSystem system, Address node, String name) {
+        return Patterns.ask(system.actorSelection(node + "/system/" + name), new Identify(name), LOOKUP_TIMEOUT)
+                .thenApply(identity -> ((ActorIdentity) identity).getActorRef().isPresent());
+    }
+
+    static String describeTooOld(String node) {
+        return node + " runs a version of Muster that is too old for a rolling upgrade to this one; either stop all"
+                + " old nodes before you start this version, or first upgrade them to the release " + PREVIOUS_RELEASE;
+    }
+
+    /** Returns a response at which an old node stops. It prints the cluster name, which therefore carries the reason. */
+    static Hello.Response toRefusal(Hello.Response response) {
+        return new Hello.Response(
+                response.clusterName() + " (which runs a newer Muster and refuses this version; upgrade this node)",
+                response.protocolSummary(),
+                response.shards(),
+                response.journalIdentity(),
+                response.version(),
+                response.markerStatus(),
+                response.settings());
+    }
+
+    static void logRefusal(Address node) {
+        LOG.warn(
+                "Refusing the node [{}], because its version of Muster is too old to serve beside this one."
+                        + " Start it with this version or with the release {}.",
+                hostAndPort(node),
+                PREVIOUS_RELEASE);
+    }
+
+    private static String hostAndPort(Address address) {
+        return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
+    }
+
+    @Override
+    public void preStart() {
+        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberEvent.class);
+    }
+
+    @Override
+    public Receive createReceive() {
+        return receiveBuilder()
+                .match(ClusterEvent.MemberJoined.class, this::onMemberAdded)
+                .match(ClusterEvent.MemberWeaklyUp.class, this::onMemberAdded)
+                .match(ClusterEvent.MemberUp.class, this::onMemberAdded)
+                .build();
+    }
+
+    /** The member leaves instead of being downed, because it may hold a lease already. */
+    private void onMemberAdded(ClusterEvent.MemberEvent event) {
+        if (isTooOld(event.member())) {
+            logRefusal(event.member().address());
+            cluster.leave(event.member().address());
+        }
+    }
+}
