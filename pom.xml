@@ -120,8 +120,9 @@
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
 
     <muster.nullaway>-XepOpt:NullAway:OnlyNullMarked=true</muster.nullaway>
-    <!-- The number of test JVMs that run in parallel. Most tests spend more time waiting than computing. -->
-    <muster.test.forks>4</muster.test.forks>
+    <!-- The number of test JVMs that run in parallel. Each spends seconds of processor time on loading Pekko, so only
+         modules with many tests raise it. -->
+    <muster.test.forks>1</muster.test.forks>
     <!-- Test JVMs are short-lived and compete for processors, so the C2 compiler costs more time than it saves. -->
     <muster.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</muster.test.jvm>
     <!-- JDK 24 and later warn about native access (SQLite, Pekko's buffers) unless it is enabled. JDK 17 rejects
@@ -670,13 +671,13 @@
     <profile>
       <id>has-tests</id>
       <activation>
-        <file>
-          <exists>${basedir}/src/test/java</exists>
-        </file>
         <property>
           <name>skipTests</name>
           <value>!true</value>
         </property>
+        <file>
+          <exists>${basedir}/src/test/java</exists>
+        </file>
       </activation>
       <dependencies>
         <dependency>

@@ -13,6 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.crdt</muster.module>
+    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencies>

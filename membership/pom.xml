@@ -13,6 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.membership</muster.module>
+    <muster.test.forks>3</muster.test.forks>
   </properties>
 
   <dependencies>

@@ -13,6 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.testkit</muster.module>
+    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencies>
@@ -25,11 +26,6 @@
     <dependency>
       <groupId>com.cronutils</groupId>
       <artifactId>cron-utils</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

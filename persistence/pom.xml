@@ -13,6 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.persistence</muster.module>
+    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencyManagement>

@@ -154,13 +154,13 @@
     <profile>
       <id>browser</id>
       <activation>
-        <file>
-          <exists>/usr/bin/chromium</exists>
-        </file>
         <property>
           <name>skipTests</name>
           <value>!true</value>
         </property>
+        <file>
+          <exists>/usr/bin/chromium</exists>
+        </file>
       </activation>
       <dependencies>
         <dependency>

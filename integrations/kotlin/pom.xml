@@ -20,7 +20,6 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <muster.module>dev.muster.samples.library</muster.module>
-    <muster.test.forks>1</muster.test.forks>
   </properties>
 
   <dependencies>

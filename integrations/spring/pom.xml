@@ -17,7 +17,6 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <!-- Spring 7's test support requires JUnit 6. -->
     <junit.version>6.1.3</junit.version>
-    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencyManagement>

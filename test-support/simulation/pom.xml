@@ -14,6 +14,7 @@
 
   <properties>
     <muster.module>dev.muster.simulation</muster.module>
+    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencies>

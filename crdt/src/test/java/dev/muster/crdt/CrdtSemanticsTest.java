@@ -3,6 +3,7 @@ package dev.muster.crdt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.build.Seeds;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the write.
  */
 class CrdtSemanticsTest {
-    private static final int SEEDS = 80;
+    private static final int SEEDS = Seeds.share(80);
     private static final String KEY = "key";
     private static final int SHARD = new Key(KEY, Key.Type.SET).shard();
     /** Some elements are prefixes of others, and end in the bytes that a remove-wins set uses as markers. */

@@ -23,7 +23,7 @@ class SystemdTest {
 
     @Test
     void systemd_accepts_the_unit_and_reports_an_invalid_key() throws Exception {
-        assumeTrue(Files.isExecutable(ANALYZE), "there is no " + ANALYZE);
+        assumeTrue(Files.isExecutable(ANALYZE), ANALYZE + " is not installed (Debian package systemd)");
         String unit = Files.readString(Path.of("systemd", "shop.service"))
                 .replace("/usr/bin/java", System.getProperty("java.home") + "/bin/java");
 

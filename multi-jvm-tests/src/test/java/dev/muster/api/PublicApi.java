@@ -1,8 +1,8 @@
 package dev.muster.api;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -14,6 +14,10 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.lang.reflect.WildcardType;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -48,19 +52,46 @@ final class PublicApi {
      */
     static SortedSet<String> of(List<String> names) {
         PublicApi api = new PublicApi();
-        new ClassFileImporter()
-                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS).importPackages("dev.muster").stream()
-                        .filter(type -> names.contains(type.getPackageName()) || names.contains(type.getName()))
-                        .filter(type -> !type.isAnonymousClass() && !type.isLocalClass())
-                        .map(JavaClass::reflect)
-                        .filter(PublicApi::isOpen)
-                        .forEach(api::add);
+        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .map(Path::of)
+                .filter(entry -> Files.exists(entry) && !entry.endsWith("test-classes"))
+                .flatMap(entry -> classNamesIn(entry).stream())
+                .filter(name -> names.contains(name) || names.contains(name.substring(0, name.lastIndexOf('.'))))
+                .map(PublicApi::load)
+                .filter(type -> !type.isAnonymousClass() && !type.isLocalClass() && isOpen(type))
+                .forEach(api::add);
         SortedSet<String> lines = new TreeSet<>();
         while (!api.unread.isEmpty()) {
             Class<?> type = api.unread.remove();
             api.signatures(type).forEach(signature -> lines.add(type.getName() + ": " + text(signature)));
         }
         return lines;
+    }
+
+    /** Returns the names of Muster's classes in a jar or a directory. */
+    private static List<String> classNamesIn(Path entry) {
+        try (FileSystem jar = Files.isDirectory(entry) ? null : FileSystems.newFileSystem(entry)) {
+            Path root = jar == null ? entry : jar.getPath("/");
+            if (!Files.exists(root.resolve("dev/muster"))) {
+                return List.of();
+            }
+            try (Stream<Path> files = Files.walk(root.resolve("dev/muster"))) {
+                return files.map(file -> root.relativize(file).toString().replaceAll("[/\\\\]", "."))
+                        .filter(name -> name.endsWith(".class"))
+                        .map(name -> name.substring(0, name.lastIndexOf('.')))
+                        .toList();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Class<?> load(String name) {
+        try {
+            return Class.forName(name, false, PublicApi.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw new AssertionError(name + " is on the class path but cannot be loaded", e);
+        }
     }
 
     private List<String> signatures(Class<?> type) {

@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.Feature;
 import dev.muster.runtime.generator.GeneratedApplication;
@@ -17,7 +18,7 @@ class GeneratedApplicationsTest {
 
     @Test
     void a_few_generated_applications_keep_all_guarantees() {
-        assertThat(SEARCH.searchConfiguredRange(100)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(100))).isEmpty();
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.graphs.Change;
 import dev.muster.runtime.generator.graphs.GeneratedGraphs;
@@ -17,7 +18,7 @@ class GeneratedGraphsTest {
 
     @Test
     void a_few_generated_graphs_keep_all_guarantees() {
-        assertThat(SEARCH.searchConfiguredRange(40)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(40))).isEmpty();
     }
 
     @Test

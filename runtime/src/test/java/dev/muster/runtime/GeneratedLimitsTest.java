@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.limits.CallWindows;
 import dev.muster.runtime.generator.limits.GeneratedLimits;
@@ -21,7 +22,7 @@ class GeneratedLimitsTest {
 
     @Test
     void a_few_generated_workloads_keep_their_limit_and_finish() {
-        assertThat(SEARCH.searchConfiguredRange(5)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(5))).isEmpty();
     }
 
     @Test

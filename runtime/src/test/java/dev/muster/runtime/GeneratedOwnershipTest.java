@@ -2,6 +2,7 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.ownership.GeneratedOwnership;
 import dev.muster.runtime.generator.ownership.OwnershipPath;
@@ -21,7 +22,7 @@ class GeneratedOwnershipTest {
 
     @Test
     void a_few_generated_workloads_see_one_owner() {
-        assertThat(SEARCH.searchConfiguredRange(40)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(40))).isEmpty();
     }
 
     @Test

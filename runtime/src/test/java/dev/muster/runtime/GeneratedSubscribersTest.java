@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.live.GeneratedSubscribers;
 import dev.muster.runtime.generator.live.LivePath;
@@ -20,7 +21,7 @@ class GeneratedSubscribersTest {
 
     @Test
     void a_few_generated_subscribers_get_all_guarantees() {
-        assertThat(SEARCH.searchConfiguredRange(30)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(30))).isEmpty();
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.build.Seeds;
 import dev.muster.runtime.generator.views.GeneratedViews;
 import dev.muster.runtime.generator.views.PlantedFault;
 import dev.muster.runtime.generator.views.ViewPath;
@@ -19,7 +20,7 @@ class GeneratedViewsTest {
 
     @Test
     void a_few_generated_views_keep_all_guarantees() {
-        assertThat(SEARCH.searchConfiguredRange(15)).isEmpty();
+        assertThat(SEARCH.searchConfiguredRange(Seeds.share(15))).isEmpty();
     }
 
     @Test

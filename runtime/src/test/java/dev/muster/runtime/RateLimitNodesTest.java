@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Covers what a simulation lacks: pools of threads, and nodes that host different types. */
-@Tag("slow")
 @Tag("real-time")
 class RateLimitNodesTest {
     private static final RateLimit PROVIDER = RateLimit.perSecond("provider", 1);

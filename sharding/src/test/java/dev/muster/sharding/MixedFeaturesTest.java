@@ -17,7 +17,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,7 +98,6 @@ class MixedFeaturesTest {
     }
 
     @Test
-    @Tag("slow")
     void money_is_conserved_and_every_message_is_answered(@TempDir Path snapshots) {
         long seed = Long.getLong("seed", 1);
         EntitySettings settings = TestNode.PATIENT

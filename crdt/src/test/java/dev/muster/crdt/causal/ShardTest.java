@@ -2,6 +2,7 @@ package dev.muster.crdt.causal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.crdt.OperationLog;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * Checks the join-semilattice and delta laws on states that three replicas reach through random writes of every type.
  */
 class ShardTest {
-    private static final int SEEDS = 1000;
+    private static final int SEEDS = Seeds.share(1000);
     private static final int REPLICAS = 3;
 
     /** Three replicas that write and exchange deltas and states. */

@@ -2,6 +2,7 @@ package dev.muster.crdt.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Replacement;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class ConvergenceTest {
     private static final int FIRST_SEED = Integer.getInteger("muster.crdt.seed", 0);
-    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 80);
+    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", Seeds.share(80));
     private static final int SEEDS_FOR_A_BUG = 200;
 
     @Test

@@ -12,6 +12,7 @@ import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.build.Seeds;
 import dev.muster.crdt.AWSet;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests durable keys in a simulated cluster. */
 class DurabilityTest {
-    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 18);
+    private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", Seeds.share(18));
 
     private final SimulatedCluster cluster = DurableSchedule.cluster(1, 3);
     private long flushes;

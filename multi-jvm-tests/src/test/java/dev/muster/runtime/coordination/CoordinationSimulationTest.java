@@ -2,6 +2,7 @@ package dev.muster.runtime.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Simulates locks and cells. It is in this module because it needs the test kit's linearizability checker. */
 class CoordinationSimulationTest {
-    private static final int FEW_SEEDS = 1_000;
+    private static final int FEW_SEEDS = Seeds.share(1_000);
     private static final int SEEDS = 10_000;
 
     @Test

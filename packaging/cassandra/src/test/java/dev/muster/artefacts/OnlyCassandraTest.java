@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs with only the class path that this artifact provides. */
-@Tag("slow")
 @Tag("real-time")
 class OnlyCassandraTest {
     @Test

@@ -5,7 +5,6 @@ import dev.muster.persistence.StateStoreContract;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
-@Tag("slow")
 class CassandraStateStoreTest extends StateStoreContract {
     @Override
     protected Config stateStore() {

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.SimulatedPartitions.Entry;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * or lost.
  */
 class FencedLogTest {
-    private static final int SEEDS = 10_000;
+    private static final int SEEDS = Seeds.share(10_000);
     private static final int PARTITION_EVENTS = 3;
     private static final int LIFE_SPAN = 8;
 

@@ -55,7 +55,6 @@ class PostgresqlOutageTest {
     }
 
     @Test
-    @Tag("slow")
     void a_killed_server_that_restarts_within_the_timeout_fails_no_write() {
         StoreClient node = closeLater(new StoreClient(primary.url(), "timeout = 50s"));
         WriteLoad load = closeLater(new WriteLoad(node));
@@ -74,7 +73,6 @@ class PostgresqlOutageTest {
     }
 
     @Test
-    @Tag("slow")
     void writes_continue_on_a_promoted_synchronous_standby() {
         PostgresqlServer standby = closeLater(primary.startStandby(true));
         String url = PostgresqlServer.multiHostUrl("postgres", standby, primary);

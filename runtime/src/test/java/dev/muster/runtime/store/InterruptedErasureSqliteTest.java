@@ -14,7 +14,6 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
 @Tag("real-time")
 class InterruptedErasureSqliteTest extends InterruptedErasureContract {
     private static final String TRIGGER = """

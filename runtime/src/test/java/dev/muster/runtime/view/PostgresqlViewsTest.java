@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 @Tag("real-time")
-@Tag("slow")
 class PostgresqlViewsTest extends NodeViewsContract {
     private String url;
 

@@ -294,6 +294,7 @@ final class ScriptedCheck {
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
-        throw new IllegalStateException("Timed out after " + STEP_TIMEOUT.toSeconds() + " s waiting until " + condition);
+        throw new IllegalStateException(
+                "Timed out after " + STEP_TIMEOUT.toSeconds() + " s waiting until " + condition);
     }
 }

@@ -219,7 +219,10 @@ public final class TestSummary {
         Map<String, SortedSet<String>> skippedSuites = new TreeMap<>();
         for (TestResult test : results) {
             test.flaky().ifPresent(reason -> flaky.put(test.suite() + test.name(), reason));
-            test.skipped().ifPresent(reason -> skippedSuites.computeIfAbsent(reason, key -> new TreeSet<>()).add(test.suite()));
+            test.skipped()
+                    .ifPresent(reason -> skippedSuites
+                            .computeIfAbsent(reason, key -> new TreeSet<>())
+                            .add(test.suite()));
         }
         printSection(out, "Flaky: these tests failed and then passed on a rerun. Fix them:", flaky);
         skippedSuites.forEach((reason, suites) -> {

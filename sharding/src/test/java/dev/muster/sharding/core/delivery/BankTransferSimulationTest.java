@@ -2,6 +2,7 @@ package dev.muster.sharding.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -14,7 +15,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * all.
  */
 class BankTransferSimulationTest {
-    private static final int SEEDS = 10_000;
+    private static final int SEEDS = Seeds.share(10_000);
+    private static final int SEEDS_FOR_A_BUG = 10_000;
 
     @Test
     void no_transfer_is_half_done_or_done_twice() {
@@ -46,7 +48,7 @@ class BankTransferSimulationTest {
     }
 
     private static boolean isFound(DeliverySimulation.Fault ofMessages, BankWorkload.Fault ofWorkflows) {
-        return LongStream.range(0, SEEDS).anyMatch(seed -> {
+        return LongStream.range(0, SEEDS_FOR_A_BUG).anyMatch(seed -> {
             BankWorkload bank = new BankWorkload(ofWorkflows);
             return new DeliverySimulation(seed, ofMessages, bank).run() != null && bank.judge() != null;
         });

@@ -2,6 +2,7 @@ package dev.muster.sharding.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.sharding.core.delivery.DeliverySimulation.Fault;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -12,13 +13,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DeliverySimulationTest {
     private static final int SEEDS = 10_000;
 
-    private static LongStream seedsThatFail(Fault fault) {
-        return LongStream.range(0, SEEDS).filter(seed -> new DeliverySimulation(seed, fault).run() != null);
+    private static LongStream seedsThatFail(Fault fault, int seeds) {
+        return LongStream.range(0, seeds).filter(seed -> new DeliverySimulation(seed, fault).run() != null);
     }
 
     @Test
     void each_message_is_handled_once_and_in_order() {
-        assertThat(seedsThatFail(Fault.NONE)
+        assertThat(seedsThatFail(Fault.NONE, Seeds.share(SEEDS))
                         .mapToObj(seed -> seed + ": " + new DeliverySimulation(seed, Fault.NONE).run()))
                 .isEmpty();
     }
@@ -26,6 +27,6 @@ class DeliverySimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void every_injected_bug_is_detected(Fault fault) {
-        assertThat(seedsThatFail(fault).findFirst()).isPresent();
+        assertThat(seedsThatFail(fault, SEEDS).findFirst()).isPresent();
     }
 }

@@ -96,7 +96,6 @@ class DowningSimulationTest {
     }
 
     @Test
-    @Tag("slow")
     void a_sick_node_causes_no_healthy_node_to_be_removed() {
         DowningSimulation.SickNodeResult sickNodeResult =
                 DowningSimulation.runWithSickNode(1, 20, Duration.ofSeconds(15));

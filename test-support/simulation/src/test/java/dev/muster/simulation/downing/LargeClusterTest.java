@@ -48,7 +48,6 @@ class LargeClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void the_smallest_majority_keeps_its_leases_in_a_partition_and_removes_the_others() {
         DowningWorld world = world(NONE);
         // Spread out the minority, because a simulated node monitors only the next nine addresses.

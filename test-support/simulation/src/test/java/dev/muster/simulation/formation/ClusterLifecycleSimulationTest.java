@@ -2,6 +2,7 @@ package dev.muster.simulation.formation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.membership.formation.FormationRule;
 import dev.muster.membership.lease.DowningRule;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Simulates formation, downing, supervisor restarts and the store together. */
 class ClusterLifecycleSimulationTest {
-    private static final int SEEDS = 12;
+    private static final int SEEDS = Seeds.share(12);
     private static final int MANY_SEEDS = 3_000;
     private static final Set<FormationRule> ALL = EnumSet.noneOf(FormationRule.class);
     private static final Set<dev.muster.membership.lease.DowningRule> ALL_OF_DOWNING =
