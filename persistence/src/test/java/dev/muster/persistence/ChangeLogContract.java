@@ -82,9 +82,8 @@ public abstract class ChangeLogContract {
 
     @AfterAll
     protected void stop() {
-        Stream.of(writingSystem, followingSystem)
-                .filter(system -> system != null)
-                .forEach(PluginFixture::stop);
+        PluginFixture.stop(writingSystem);
+        PluginFixture.stop(followingSystem);
     }
 
     @ParameterizedTest

@@ -40,8 +40,8 @@ public abstract class FenceContract {
 
     @AfterEach
     void stop() {
-        TestKit.shutdownActorSystem(first);
-        TestKit.shutdownActorSystem(second);
+        PluginFixture.stop(first);
+        PluginFixture.stop(second);
     }
 
     @Test

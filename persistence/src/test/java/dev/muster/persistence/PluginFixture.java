@@ -31,7 +31,11 @@ public final class PluginFixture {
         return ActorSystem.create("muster", plugins.withFallback(SERIALIZATION).withFallback(ConfigFactory.load()));
     }
 
+    /** Accepts null, because JUnit also runs the cleanup of a test that was skipped for lack of a server. */
     public static void stop(ActorSystem system) {
+        if (system == null) {
+            return;
+        }
         TestKit.shutdownActorSystem(
                 system,
                 scala.concurrent.duration.Duration.fromNanos(

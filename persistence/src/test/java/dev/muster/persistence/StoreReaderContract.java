@@ -87,9 +87,7 @@ public abstract class StoreReaderContract {
 
     @AfterAll
     protected void stop() {
-        if (system != null) {
-            PluginFixture.stop(system);
-        }
+        PluginFixture.stop(system);
     }
 
     @Test
