@@ -12,8 +12,11 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.upgrade.EntityContent.Ledger;
 import dev.muster.runtime.upgrade.EntityContent.Profile;
 import dev.muster.runtime.upgrade.GraphContent.Payroll;
+import dev.muster.runtime.upgrade.ViewContent.Diary;
+import dev.muster.runtime.upgrade.ViewContent.Mailing;
 import dev.muster.runtime.upgrade.WorkContent.Booking;
 import dev.muster.runtime.upgrade.WorkContent.Notebook;
+import dev.muster.sharding.WorkflowStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -65,12 +68,26 @@ class ReleasedStoresTest {
     class PostgresqlOf1e402c5a extends WithGraphs {
         @Override
         void useStore(Node.Builder builder, Path directory) throws IOException {
-            PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
-            Path dump = directory.resolve("store.dump");
-            try (InputStream resource = ReleasedStoresTest.class.getResourceAsStream("1e402c5a-postgresql.dump")) {
-                Files.copy(resource, dump);
-            }
-            builder.postgresql(PostgresqlServer.shared().restore(dump, StoreWriter.CLUSTER_NAME));
+            builder.postgresql(restore("1e402c5a-postgresql.dump", directory));
+        }
+    }
+
+    @Nested
+    class SqliteOfB0dbc0ff extends WithViews {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("b0dbc0ff-sqlite.zip", directory));
+            return StoreWriter.sqliteUrl(directory);
+        }
+    }
+
+    @Nested
+    class PostgresqlOfB0dbc0ff extends WithViews {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            String url = restore("b0dbc0ff-postgresql.dump", directory);
+            builder.postgresql(url);
+            return url;
         }
     }
 
@@ -228,6 +245,66 @@ class ReleasedStoresTest {
             assertThat(GraphContent.addWithKey(node, 8).statusCode()).isEqualTo(422);
             assertThat(GraphContent.addWithKey(node, 7).body()).isEqualTo("7");
         }
+    }
+
+    abstract static class WithViews extends WithGraphs {
+        private ViewContent views;
+        private long secretsAtStart;
+
+        /** Returns the store's JDBC URL. */
+        abstract String openStore(Node.Builder builder, Path directory) throws IOException;
+
+        @Override
+        void useStore(Node.Builder builder, Path directory) throws IOException {
+            views = new ViewContent(true, openStore(builder, directory));
+            secretsAtStart = views.countSecrets();
+            views.register(builder);
+        }
+
+        @Test
+        void a_view_keeps_its_stored_rows() {
+            assertThat(views.findRow(node, "kept")).hasValue(new Diary.Row(2, false));
+        }
+
+        @Test
+        void a_view_follows_new_writes() {
+            ask(node, Diary.class, "continued", new Diary.Write("more", 1));
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(views.findRow(node, "continued")).hasValue(new Diary.Row(4, true)));
+        }
+
+        @Test
+        void an_unfinished_erasure_finishes_without_a_request() {
+            assertThat(secretsAtStart).isPositive();
+
+            await().atMost(PATIENCE).until(() -> views.countSecrets() == 0);
+            await().atMost(PATIENCE)
+                    .until(() -> ViewContent.unfinishedErasures(node).isEmpty());
+            await().atMost(PATIENCE).until(() -> views.findRow(node, "erased").isEmpty());
+        }
+
+        @Test
+        void calls_that_waited_for_a_rate_limit_are_made_without_a_request() {
+            await().atMost(PATIENCE).until(() -> views.mailed.size() >= ViewContent.MAILINGS.size());
+
+            assertThat(ViewContent.MAILINGS)
+                    .allSatisfy(id -> assertThat(
+                                    ask(node, Mailing.class, id, Mailing.end()).phase())
+                            .isEqualTo(WorkflowStatus.Phase.DONE));
+            assertThat(views.mailed).containsExactlyInAnyOrderElementsOf(ViewContent.MAILINGS);
+        }
+    }
+
+    /** Returns the URL of the restored database. */
+    private static String restore(String resource, Path directory) throws IOException {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        Path dump = directory.resolve("store.dump");
+        try (InputStream stream = ReleasedStoresTest.class.getResourceAsStream(resource)) {
+            Files.copy(stream, dump);
+        }
+        return PostgresqlServer.shared().restore(dump, StoreWriter.CLUSTER_NAME);
     }
 
     private static Path unzip(String resource, Path directory) throws IOException {

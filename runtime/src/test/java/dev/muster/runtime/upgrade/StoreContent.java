@@ -14,6 +14,9 @@ interface StoreContent {
     /** Returns when the data is stored. */
     void write(Node node) throws Exception;
 
+    /** Removes what only the writer has needed, after its node has stopped. */
+    default void cleanUp() throws Exception {}
+
     static <E extends Entity<E>, R> R ask(Node node, Class<E> type, String id, Request<E, R> request) {
         return node.entity(type, id)
                 .ask(request, PATIENCE)

@@ -17,24 +17,34 @@ final class StoreWriter {
     private StoreWriter() {}
 
     public static void main(String[] arguments) throws Exception {
-        List<StoreContent> contents = contentsOf(arguments[0]);
         Path target = Path.of(arguments[2]);
         if (arguments[1].equals("sqlite")) {
-            write(Node.named(CLUSTER_NAME).data(target), contents);
+            write(Node.named(CLUSTER_NAME).data(target), contentsOf(arguments[0], sqliteUrl(target)));
         } else {
             try (PostgresqlServer server = PostgresqlServer.start()) {
                 server.execute("CREATE DATABASE " + CLUSTER_NAME);
-                write(Node.named(CLUSTER_NAME).postgresql(server.url(CLUSTER_NAME)), contents);
+                String url = server.url(CLUSTER_NAME);
+                write(Node.named(CLUSTER_NAME).postgresql(url), contentsOf(arguments[0], url));
                 Files.copy(server.dump(CLUSTER_NAME), target, StandardCopyOption.REPLACE_EXISTING);
             }
         }
     }
 
-    private static List<StoreContent> contentsOf(String commit) {
+    static String sqliteUrl(Path data) {
+        return "jdbc:sqlite:" + data.resolve("journal.db") + "?busy_timeout=60000";
+    }
+
+    private static List<StoreContent> contentsOf(String commit, String jdbcUrl) {
         return switch (commit) {
             case "9d59e53" -> List.of(new EntityContent());
             case "fa4e619f" -> List.of(new EntityContent(), new WorkContent(false));
             case "1e402c5a" -> List.of(new EntityContent(), new WorkContent(false), new GraphContent(false));
+            case "b0dbc0ff" ->
+                List.of(
+                        new EntityContent(),
+                        new WorkContent(false),
+                        new GraphContent(false),
+                        new ViewContent(false, jdbcUrl));
             default -> throw new IllegalArgumentException("commit must be a released one, was " + commit);
         };
     }
@@ -45,6 +55,9 @@ final class StoreWriter {
             for (StoreContent content : contents) {
                 content.write(node);
             }
+        }
+        for (StoreContent content : contents) {
+            content.cleanUp();
         }
     }
 }
