@@ -16,7 +16,7 @@ import org.apache.pekko.cluster.MemberStatus;
 
 /** Exchanges {@link CommitNotices} with the other members. A cluster that stores no events sends nothing. */
 public final class CommitNoticeActor extends AbstractActor {
-    /** The role of members that send and receive notices. */
+    /** The role of every member that runs a supported release. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "commit-notices";
 
     /** Other nodes look this name up to recognize a supported release. */
@@ -37,8 +37,7 @@ public final class CommitNoticeActor extends AbstractActor {
         public boolean allSendNotices() {
             ClusterEvent.CurrentClusterState state = cluster.state();
             return cluster.selfMember().status().equals(MemberStatus.up())
-                    && state.unreachable().isEmpty()
-                    && state.members().forall(member -> member.hasRole(ROLE));
+                    && state.unreachable().isEmpty();
         }
 
         @Override
@@ -66,8 +65,7 @@ public final class CommitNoticeActor extends AbstractActor {
     private void broadcast() {
         ClusterEvent.CurrentClusterState state = cluster.state();
         for (Member member : state.getMembers()) {
-            if (member.hasRole(ROLE)
-                    && !member.address().equals(cluster.selfAddress())
+            if (!member.address().equals(cluster.selfAddress())
                     && !state.unreachable().contains(member)) {
                 getContext()
                         .actorSelection(getSelf().path().toStringWithAddress(member.address()))
