@@ -92,7 +92,6 @@ public final class JsonEncoder {
     private static Optional<Class<?>> findSealedParent(Class<?> type) {
         return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .filter(WireNames::isSealedHierarchy)
-                .filter(parent -> !parent.getName().startsWith("java.")) // A Float is a sealed ConstantDesc.
                 .findFirst();
     }
 

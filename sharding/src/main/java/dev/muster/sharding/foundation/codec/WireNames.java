@@ -34,10 +34,13 @@ public final class WireNames {
 
     /**
      * Returns whether a type is sealed, so that its subtypes have their own wire names. Enums are excluded; Java seals
-     * an enum if one of its constants has a body.
+     * an enum if one of its constants has a body. So are the JDK's types, which later JDKs may seal, as they did {@code
+     * ZoneId}; the encoding must be the same on all of them.
      */
     static boolean isSealedHierarchy(Class<?> type) {
-        return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED) && !type.isEnum();
+        return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED)
+                && !type.isEnum()
+                && !type.getName().startsWith("java.");
     }
 
     /** Returns the wire name of a class: the value of its {@link Wire} annotation, or else its simple name. */

@@ -9,6 +9,7 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import java.lang.constant.ConstantDesc;
 import java.net.URI;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -126,6 +127,13 @@ class JdkValuesTest {
                 Locale.GERMANY,
                 Locale.ROOT,
                 new Locale("ja", "JP", "JP"));
+    }
+
+    @Test
+    void a_sealed_type_of_the_jdk_is_not_encoded_with_the_names_of_its_subtypes() {
+        assertThat(ConstantDesc.class.isSealed()).isTrue();
+
+        assertThat(Stream.of(ConstantDesc.class, ZoneId.class)).noneMatch(WireNames::isSealedHierarchy);
     }
 
     @ParameterizedTest
