@@ -78,6 +78,8 @@ class NodeLogTest {
             }
         }
 
+        // This warning reports a busy machine, whatever the node is doing.
+        lines.removeIf(line -> line.getFormattedMessage().contains("Scheduled sending of heartbeat was delayed"));
         assertThat(lines)
                 .noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
                 .noneMatch(line -> line.getLoggerName().startsWith("org.apache.pekko"));

@@ -19,6 +19,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Covers what a simulation lacks: pools of threads, and nodes that host different types. */
@@ -27,6 +29,7 @@ class RateLimitNodesTest {
     private static final RateLimit PROVIDER = RateLimit.perSecond("provider", 1);
     private static final RateLimit STORAGE = RateLimit.perSecond("storage", 10);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final String NEEDS_A_POOL = "calls wait for a pool only without virtual threads; use JDK 17";
 
     private final List<String> calls = new CopyOnWriteArrayList<>();
     private final CountDownLatch rendering = new CountDownLatch(1);
@@ -135,6 +138,8 @@ class RateLimitNodesTest {
     }
 
     @Test
+    @Tag("slow")
+    @EnabledForJreRange(max = JRE.JAVA_20, disabledReason = NEEDS_A_POOL)
     void a_limited_call_that_never_got_a_thread_can_still_be_canceled() {
         try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
                 .entity(Upload.class, Upload::new)
@@ -156,6 +161,8 @@ class RateLimitNodesTest {
     }
 
     @Test
+    @Tag("slow")
+    @EnabledForJreRange(max = JRE.JAVA_20, disabledReason = NEEDS_A_POOL)
     void calls_whose_pool_is_full_do_not_take_every_turn() {
         try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
                 .entity(Upload.class, Upload::new)
@@ -174,6 +181,8 @@ class RateLimitNodesTest {
     }
 
     @Test
+    @Tag("slow")
+    @EnabledForJreRange(max = JRE.JAVA_20, disabledReason = NEEDS_A_POOL)
     void a_call_that_was_waiting_for_a_thread_during_a_stop_can_still_be_canceled() {
         try (Node node = node().settings(Map.of("muster.blocking.call-threads", 1))
                 .entity(Upload.class, Upload::new)
@@ -225,6 +234,7 @@ class RateLimitNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void permits_do_not_expire_behind_the_writes_of_other_branches() {
         try (Node node = node().entity(Newsletter.class, Newsletter::new).start()) {
             node.entity(Newsletter.class, "weekly").tell(Newsletter.start(new Mailing(1000)));

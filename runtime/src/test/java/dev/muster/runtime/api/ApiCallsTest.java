@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Calls that reach an entity, and the limits on them. */
-@Tag("slow")
 @Tag("real-time")
 class ApiCallsTest {
     private static ShopApi shop;
@@ -295,6 +294,9 @@ class ApiCallsTest {
         ApiHandler limited = shop.open("", rules -> {});
         MemoryBudget budget = MemoryBudget.of(shop.node.system());
         String body = " ".repeat(100_000) + "{}";
+        // Without room in the budget, an entity would not be activated.
+        assertThat(post(limited, "Till/a/Get", "{}").status()).isEqualTo(200);
+        assertThat(post(limited, "Till/large/Get", "{}").status()).isEqualTo(200);
         assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
         budget.charge(MemoryUse.REPLAY, budget.limitBytes());
         long otherBodies = budget.room(MemoryUse.BODIES) - 50_000;
