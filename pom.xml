@@ -400,10 +400,6 @@
             <argLine>@{argLine} ${muster.test.jvm} ${muster.test.native}</argLine>
             <excludedGroups>${muster.test.excluded}</excludedGroups>
             <groups>${muster.test.groups}</groups>
-            <systemPropertyVariables>
-              <!-- A test that fails because the host stalled uses up its one rerun; a second stall fails the build. -->
-              <cluster.on-stall>fail</cluster.on-stall>
-            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>

@@ -62,15 +62,12 @@ record TestSources(List<Path> files) {
                 collect(nested, concat(List.of(nested), scopes), annotations, tests);
             }
         }
-        findSuperclass(type, scopes)
-                .ifPresent(parent -> collect(parent, concat(List.of(parent), scopes), annotations, tests));
+        Stream.concat(Stream.ofNullable(type.getExtendsClause()), type.getImplementsClause().stream())
+                .flatMap(name -> findType(name.toString().replaceAll("<.*", ""), scopes).stream())
+                .forEach(parent -> collect(parent, concat(List.of(parent), scopes), annotations, tests));
     }
 
-    private Optional<ClassTree> findSuperclass(ClassTree type, List<ClassTree> scopes) {
-        if (type.getExtendsClause() == null) {
-            return Optional.empty();
-        }
-        String name = type.getExtendsClause().toString().replaceAll("<.*", "");
+    private Optional<ClassTree> findType(String name, List<ClassTree> scopes) {
         Stream<ClassTree> members = scopes.stream()
                 .flatMap(scope -> scope.getMembers().stream())
                 .filter(ClassTree.class::isInstance)

@@ -97,6 +97,7 @@ class UpgradeInFlightIT {
     class OnSqlite implements OnEachStore {}
 
     @Nested
+    @Tag("slow")
     class OnPostgresql extends PostgresqlFixture implements OnEachStore {}
 
     interface OnEachStore {
@@ -108,7 +109,6 @@ class UpgradeInFlightIT {
         }
 
         @Test
-        @Tag("slow")
         @ClusterTest(
                 nodes = 2,
                 setup = WorkInFlight.Setup.class,
