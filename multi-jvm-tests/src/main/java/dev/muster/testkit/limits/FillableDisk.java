@@ -68,8 +68,8 @@ public final class FillableDisk implements AutoCloseable {
                 SystemProgram.runAndGetError("mount", "-t", "tmpfs", "-o", "size=" + bytes, name, realPath.toString());
         if (failure.isPresent()) {
             cleanup.close();
-            Assumptions.abort("A full disk needs a dedicated file system, which this user may not mount here: "
-                    + failure.orElseThrow());
+            Assumptions.abort("A full disk needs a dedicated file system, which only root may mount: "
+                    + failure.orElseThrow().replace(realPath + ": ", ""));
         }
         return new FillableDisk(realPath, cleanup);
     }
