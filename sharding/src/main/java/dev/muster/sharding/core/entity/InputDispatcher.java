@@ -20,7 +20,6 @@ import java.util.List;
  * that runs the instance's activation, and throw {@link EntityFailure} if the entity has to restart.
  */
 final class InputDispatcher {
-    private final EntityTypeContext typeContext;
     private final ShardingStats counters;
     private final RequestAdmission admission;
     private final ReplyRunner replies;
@@ -28,7 +27,6 @@ final class InputDispatcher {
     private final RepairRunner repairs;
 
     InputDispatcher(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
-        this.typeContext = typeContext;
         this.counters = counters;
         this.admission = new RequestAdmission(typeContext, counters, rejector);
         this.replies = new ReplyRunner(typeContext);

@@ -39,7 +39,9 @@ class BlockingCallsTest {
     }
 
     @Test
-    @EnabledForJreRange(max = JRE.JAVA_20, disabledReason = "calls wait for a pool only without virtual threads; use JDK 17")
+    @EnabledForJreRange(
+            max = JRE.JAVA_20,
+            disabledReason = "calls wait for a pool only without virtual threads; use JDK 17")
     void an_aborted_call_leaves_the_queue_without_running() {
         calls.start("", database::block);
         calls.start("", database::block);
