@@ -82,9 +82,12 @@ public final class ClusterJoiner {
                 handshake.incompatibility().ifPresent(failure -> {
                     throw failure;
                 });
-                UpgradeGuard.requireNoOldMember(system.classicSystem());
                 if (upOrAborted.isCompletedExceptionally()) {
                     throw new StartFailure("the join was aborted");
+                }
+                if (upOrAborted.isDone()) {
+                    // Leaving while the leader moves this node to up could stall the cluster's shard coordinator.
+                    UpgradeGuard.requireNoOldMember(system.classicSystem());
                 }
                 if (dissolved.isDone()) {
                     throw new JoinDeadline.ClusterDissolvedException(dissolved.join());

@@ -130,20 +130,21 @@ public final class UpgradeGuard extends AbstractActor {
 
     @Override
     public void preStart() {
-        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberEvent.class);
+        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberUp.class);
     }
 
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(ClusterEvent.MemberJoined.class, this::onMemberAdded)
-                .match(ClusterEvent.MemberWeaklyUp.class, this::onMemberAdded)
-                .match(ClusterEvent.MemberUp.class, this::onMemberAdded)
+                .match(ClusterEvent.MemberUp.class, this::onMemberUp)
                 .build();
     }
 
-    /** The member leaves instead of being downed, because it may hold a lease already. */
-    private void onMemberAdded(ClusterEvent.MemberEvent event) {
+    /**
+     * The member leaves instead of being downed, because it may hold a lease already. It must be up first: if it starts
+     * to leave while the leader moves it to up, the shard coordinator keeps waiting for it after it has gone.
+     */
+    private void onMemberUp(ClusterEvent.MemberUp event) {
         if (isTooOld(event.member())) {
             logRefusal(event.member().address());
             cluster.leave(event.member().address());

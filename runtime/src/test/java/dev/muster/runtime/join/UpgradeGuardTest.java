@@ -18,7 +18,10 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +87,25 @@ class UpgradeGuardTest {
 
         await().atMost(PATIENCE).until(old::isTerminated);
         await().atMost(PATIENCE).until(() -> member.membership().members().size() == 1);
+    }
+
+    @Test
+    void an_old_node_leaves_only_after_it_was_up() {
+        TestProbe<ClusterEvent.MemberEvent> probe = TestProbe.create(member.system());
+        Cluster.get(system())
+                .subscribe(
+                        Adapter.toClassic(probe.ref()),
+                        ClusterEvent.initialStateAsEvents(),
+                        ClusterEvent.MemberUp.class,
+                        ClusterEvent.MemberLeft.class);
+        assertThat(probe.receiveMessage(PATIENCE).member().address()).isEqualTo(address());
+
+        Cluster old = joinWithoutRole();
+
+        assertThat(probe.receiveSeveralMessages(2, PATIENCE))
+                .allMatch(event -> event.member().address().equals(old.selfAddress()))
+                .map(event -> event.member().status())
+                .containsExactly(MemberStatus.up(), MemberStatus.leaving());
     }
 
     @Test
