@@ -77,6 +77,7 @@ class LaunchScriptTest {
                 echo '[INFO] Building Muster Replicated Data 0.1.0-SNAPSHOT       [5/9]'
                 echo '[INFO] Compiling 80 source files'
                 echo '[ERROR] Counter.java:[3,1] illegal start of type'
+                printf 'a last line without its end'
                 exit 1
                 """);
         assertThat(maven.toFile().setExecutable(true)).isTrue();
