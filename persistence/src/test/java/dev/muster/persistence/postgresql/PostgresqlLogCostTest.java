@@ -65,8 +65,8 @@ class PostgresqlLogCostTest {
                         .extracting(EntityEvent::persistenceId)
                         .isEqualTo(entities.stream().map(StoreWriter::id).toList()));
         // A reader that returns late needs a poll and a query of its own.
-        assertThat(countCalls("read_log")).isLessThanOrEqualTo(2 * entities.size());
-        assertThat(countCalls("advance_log")).isLessThanOrEqualTo(2 * entities.size());
+        assertThat(countCalls("read_log")).isLessThanOrEqualTo(2L * entities.size());
+        assertThat(countCalls("advance_log")).isLessThanOrEqualTo(2L * entities.size());
         assertThat(notices.isQuiet()).as("polls once a second").isTrue();
         assertThat(sentNotices).hasPositiveValue();
     }

@@ -188,7 +188,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             return Futures.successful(due);
         }
         hosted.keySet().removeAll(evacuated);
-        return balance(state, hosted, excludeHosts(peers, evacuated), rebalanceInProgress);
+        return balance(hosted, excludeHosts(peers, evacuated), rebalanceInProgress);
     }
 
     /** Returns whether a region should hand off all its shards because its node has lost the store. */
@@ -243,7 +243,6 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     /** Returns the shards that should move to balance the hosts and have been quiesced. */
     private Future<Set<String>> balance(
-            CurrentClusterState state,
             SortedMap<String, Collection<ShardId>> hosted,
             List<PlacementMember> peers,
             Set<String> rebalanceInProgress) {
