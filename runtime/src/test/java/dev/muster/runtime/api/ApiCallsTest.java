@@ -294,10 +294,11 @@ class ApiCallsTest {
         ApiHandler limited = shop.open("", rules -> {});
         MemoryBudget budget = MemoryBudget.of(shop.node.system());
         String body = " ".repeat(100_000) + "{}";
-        // Without room in the budget, an entity would not be activated.
+        // Once the budget is full, no entity is activated and no request is parked.
         assertThat(post(limited, "Till/a/Get", "{}").status()).isEqualTo(200);
-        assertThat(post(limited, "Till/large/Get", "{}").status()).isEqualTo(200);
         assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
+        await().atMost(PATIENCE)
+                .until(() -> shop.node.entity(Till.class, "large").await(new Till.CountHeld()) == 1);
         budget.charge(MemoryUse.REPLAY, budget.limitBytes());
         long otherBodies = budget.room(MemoryUse.BODIES) - 50_000;
         budget.charge(MemoryUse.BODIES, otherBodies);

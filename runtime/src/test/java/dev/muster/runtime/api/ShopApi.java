@@ -82,6 +82,8 @@ final class ShopApi implements AutoCloseable {
 
         record Release() implements Request<Till, Integer> {}
 
+        record CountHeld() implements Request<Till, Integer> {}
+
         record Erase() implements Request<Till, Void> {}
 
         private final Waiting<Void> held = new Waiting<>();
@@ -105,6 +107,7 @@ final class ShopApi implements AutoCloseable {
             });
             on(AddAndGarble.class, add -> save(state() + 1).thenReply(total -> new Garbled("")));
             on(Hold.class, hold -> replyLater(held));
+            on(CountHeld.class, count -> reply(held.size()));
             on(Release.class, release -> {
                 int count = held.size();
                 held.replyAll(null);
