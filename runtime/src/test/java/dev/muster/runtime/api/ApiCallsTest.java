@@ -296,11 +296,13 @@ class ApiCallsTest {
         String body = " ".repeat(100_000) + "{}";
         // Once the budget is full, no entity is activated and no request is parked.
         assertThat(post(limited, "Till/a/Get", "{}").status()).isEqualTo(200);
-        assertThat(send(limited, request("Till/large/Hold", body))).isNotDone();
+        // Parsing a body briefly takes several times its size, so the held one is much larger.
+        assertThat(send(limited, request("Till/large/Hold", " ".repeat(800_000) + "{}")))
+                .isNotDone();
         await().atMost(PATIENCE)
                 .until(() -> shop.node.entity(Till.class, "large").await(new Till.CountHeld()) == 1);
         budget.charge(MemoryUse.REPLAY, budget.limitBytes());
-        long otherBodies = budget.room(MemoryUse.BODIES) - 50_000;
+        long otherBodies = budget.room(MemoryUse.BODIES) - 250_000;
         budget.charge(MemoryUse.BODIES, otherBodies);
         try {
             assertProblem(post(limited, "Till/a/Get", body), ProblemType.OVERLOADED);
