@@ -3,6 +3,7 @@ package dev.muster.membership;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
+import dev.muster.membership.formation.SharedStore;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
@@ -29,6 +30,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>This class is thread safe. {@link dev.muster.membership.formation.FormationProtocol} describes the protocol.
  */
 public final class ClusterFormation {
+    /** A {@link Witness} has no identity, so only its record tells its cluster from others. */
+    private static final String WITNESS_IDENTITY = "witness";
+
     private final FormationStatus status;
 
     private ClusterFormation(FormationStatus status) {
@@ -79,8 +83,11 @@ public final class ClusterFormation {
             FormationSettings settings,
             Function<List<NodeId>, CompletionStage<?>> admission,
             Witness witness) {
-        return new ClusterFormation(
-                FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), settings, admission, witness));
+        return new ClusterFormation(FormationLauncher.start(
+                (ExtendedActorSystem) system.classicSystem(),
+                settings,
+                admission,
+                new SharedStore(witness, WITNESS_IDENTITY, null)));
     }
 
     /**

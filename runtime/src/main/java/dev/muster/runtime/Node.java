@@ -552,6 +552,15 @@ public final class Node implements AutoCloseable {
         }
 
         /**
+         * Discovers the other nodes through the store, which needs no seeds. Unless {@link #host} is set, a node with
+         * {@link #tls} uses the address from which it reaches the store. The default profile becomes
+         * {@link Profile#LAN}. Also set by {@code muster.discovery.method = store}.
+         */
+        public Builder discoverByStore() {
+            return set("muster.discovery.method", "store");
+        }
+
+        /**
          * Discovers the other nodes by resolving a DNS name periodically. This requires {@link #initialNodes} and
          * cannot be combined with {@link #seeds}. Also set by {@code muster.discovery.method = dns}, with
          * {@code muster.discovery.dns-name} and {@code muster.discovery.dns-port}.
@@ -579,7 +588,7 @@ public final class Node implements AutoCloseable {
         /**
          * Sets how many contact points must be present to form a new cluster, 0 to 1000. Choose more than half of the
          * nodes that start together, so that a second cluster cannot form. The default, 0, means a majority of the
-         * seeds; discovery by DNS or file needs an explicit number. Also set by {@code muster.initial-nodes}.
+         * seeds, or 1 with {@link #discoverByStore}; discovery by DNS or file needs an explicit number. Also set by {@code muster.initial-nodes}.
          */
         public Builder initialNodes(int count) {
             return set("muster.initial-nodes", count);

@@ -203,7 +203,8 @@ public record NodeSettings(
     /**
      * The settings for finding contact points, which are the nodes to join or form a cluster with.
      *
-     * @param method {@code muster.discovery.method}: {@code seeds}, {@code dns} or {@code file}; default {@code seeds}
+     * @param method {@code muster.discovery.method}: {@code seeds}, {@code dns}, {@code file} or {@code store};
+     *     default {@code seeds}
      * @param dnsName {@code muster.discovery.dns-name}: the name that resolves to the nodes; required for {@code dns}
      * @param dnsPort {@code muster.discovery.dns-port}: the cluster port of those nodes, 0 to 65535; the default, 0,
      *     means this node's port
@@ -212,7 +213,7 @@ public record NodeSettings(
      *     10 min, default 2 s
      * @param initialNodes {@code muster.initial-nodes}: how many contact points must be present to form a cluster, 0 to
      *     1000. More than half of the nodes that start together rules out a second cluster. The default, 0, means a
-     *     majority of the seeds; {@code dns} and {@code file} need an explicit number.
+     *     majority of the seeds, or 1 for {@code store}; {@code dns} and {@code file} need an explicit number.
      */
     public record Discovery(
             Method method, String dnsName, int dnsPort, String file, Duration interval, int initialNodes) {
@@ -223,7 +224,9 @@ public record NodeSettings(
             /** The addresses to which a DNS name resolves. */
             DNS,
             /** A file that lists one address per line. */
-            FILE
+            FILE,
+            /** The store, in which the nodes record their addresses. */
+            STORE
         }
 
         /**
@@ -247,7 +250,7 @@ public record NodeSettings(
                 throw new IllegalArgumentException(
                         "muster.discovery.file must be set for muster.discovery.method file, was '" + file + "'");
             }
-            if (method != Method.SEEDS && initialNodes == 0) {
+            if ((method == Method.DNS || method == Method.FILE) && initialNodes == 0) {
                 throw new IllegalArgumentException(
                         "muster.initial-nodes must be between 1 and 1000 for" + " muster.discovery.method " + name
                                 + ", more than half of the nodes that start together, was 0");

@@ -2,25 +2,31 @@ package dev.muster.membership.discovery;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 
-/**
- * Maintains the set of addresses at which the failure detector searches for other nodes: the contact points from the
- * latest lookup, a limited number of earlier ones, and the voters in the cluster record. Not thread safe.
+/** Maintains the set of addresses at which the failure detector searches for other nodes: the contact points from the
+ * latest lookup, and the voters in the cluster record. An address stays for {@link #FORMER_CONTACT_LIFETIME} after it
+ * was last found, which bridges a wrong lookup, and is then forgotten, because another node may get it. Not thread
+ * safe.
  */
 public final class ContactPointSearch {
     /** The limit on former contact points that are still searched, and on the voters taken from the cluster record. */
     private static final int MAX_EXTRA_CONTACTS = 64;
 
+    static final Duration FORMER_CONTACT_LIFETIME = Duration.ofMinutes(1);
+
     private final ContactPoint self;
     private final AddressSpellingResolver spellingResolver;
     private final Consumer<Collection<ContactPoint>> searchListener;
-    private final Set<ContactPoint> searchTargets = new LinkedHashSet<>();
+
+    /** The addresses, each with the time at which it was last found, oldest first. */
+    private final Map<ContactPoint, Long> searchTargets = new LinkedHashMap<>();
 
     /**
      * Creates a search that calls {@code searchListener} with the complete set of addresses to search after every
@@ -38,12 +44,13 @@ public final class ContactPointSearch {
      * this round.
      */
     public SortedSet<ContactPoint> onContactsDiscovered(
-            SortedSet<ContactPoint> contacts, Collection<NodeId> liveNodes) {
+            long nowNanos, SortedSet<ContactPoint> contacts, Collection<NodeId> liveNodes) {
         contacts.forEach(searchTargets::remove);
+        searchTargets.values().removeIf(foundNanos -> nowNanos - foundNanos >= FORMER_CONTACT_LIFETIME.toNanos());
         while (searchTargets.size() > MAX_EXTRA_CONTACTS) {
-            searchTargets.remove(searchTargets.iterator().next());
+            searchTargets.remove(searchTargets.keySet().iterator().next());
         }
-        searchTargets.addAll(contacts);
+        contacts.forEach(contact -> searchTargets.put(contact, nowNanos));
         publishSearchTargets(liveNodes);
         SortedSet<ContactPoint> resolved = spellingResolver.resolveForSearch(contacts, liveNodes);
         spellingResolver.nextRound();
@@ -54,13 +61,16 @@ public final class ContactPointSearch {
      * Adds the voters of the cluster record to the search, so that even a node whose only contact point is itself finds
      * its cluster.
      */
-    public void addRecordedVoters(Collection<NodeId> voters, Collection<NodeId> liveNodes) {
+    public void addRecordedVoters(long nowNanos, Collection<NodeId> voters, Collection<NodeId> liveNodes) {
         List<ContactPoint> others = voters.stream()
                 .limit(MAX_EXTRA_CONTACTS)
                 .map(NodeId::contactPoint)
                 .filter(contact -> !contact.equals(self))
                 .toList();
-        if (searchTargets.addAll(others)) {
+        boolean hasNewAddress = !searchTargets.keySet().containsAll(others);
+        others.forEach(searchTargets::remove);
+        others.forEach(contact -> searchTargets.put(contact, nowNanos));
+        if (hasNewAddress) {
             publishSearchTargets(liveNodes);
         }
     }
@@ -75,7 +85,7 @@ public final class ContactPointSearch {
     }
 
     private void publishSearchTargets(Collection<NodeId> liveNodes) {
-        SortedSet<ContactPoint> others = spellingResolver.resolveForSearch(searchTargets, liveNodes);
+        SortedSet<ContactPoint> others = spellingResolver.resolveForSearch(searchTargets.keySet(), liveNodes);
         others.remove(self);
         searchListener.accept(others);
     }

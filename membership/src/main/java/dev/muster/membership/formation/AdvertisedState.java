@@ -10,12 +10,18 @@ import java.util.Optional;
  * @param kind how far the node has progressed toward membership
  * @param clusterId the node's cluster for {@link Kind#FORMING} and {@link Kind#MEMBER}, and 0 otherwise
  * @param lease the status of the node lease for {@link Kind#MEMBER}, and {@link LeaseStatus#UNKNOWN} otherwise
- * @param checksAddresses whether the node takes part in the {@link PredecessorCheck}, which earlier releases do not
+ * @param checksAddresses whether the node takes part in the {@link AdmissionCheck}, which earlier releases do not
+ * @param storeId identifies the store of the node or, if it has none, of the other members of its cluster; 0 if there
+ *     is none, and in earlier releases. A copy of a store has the id of the original
+ * @param isRecorded whether the node has a store, and has found its cluster in that store's cluster record
  */
-public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, boolean checksAddresses) {
-    /** The encoded size without the two optional bytes. */
+public record AdvertisedState(
+        Kind kind, long clusterId, LeaseStatus lease, boolean checksAddresses, long storeId, boolean isRecorded) {
+    /** The encoded size without the optional bytes. */
     public static final int MIN_BYTES = 1 + Long.BYTES;
 
+    private static final int STORE_OFFSET = MIN_BYTES + 2;
+    private static final int MAX_BYTES = STORE_OFFSET + Long.BYTES + 1;
     private static final byte LEASE_VALID = 1;
     private static final byte LEASE_NONE = 2;
 
@@ -80,11 +86,28 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, bool
     }
 
     AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
-        this(kind, clusterId, lease, false);
+        this(kind, clusterId, lease, false, 0, false);
     }
 
     AdvertisedState withChecksAddresses(boolean isChecking) {
-        return new AdvertisedState(kind, clusterId, lease, isChecking);
+        return new AdvertisedState(kind, clusterId, lease, isChecking, storeId, isRecorded);
+    }
+
+    /** Returns a copy with the given store. */
+    public AdvertisedState withStore(long nextStoreId, boolean isInRecord) {
+        return new AdvertisedState(kind, clusterId, lease, checksAddresses, nextStoreId, isInRecord);
+    }
+
+    /**
+     * Returns whether a node in this state must ignore a node in the {@code other} state: that node has another store,
+     * or it belongs to another cluster while this node's cluster is recorded.
+     */
+    public boolean isStranger(AdvertisedState other) {
+        return hasOtherStore(other) || (isRecorded && other.clusterId != 0 && other.clusterId != clusterId);
+    }
+
+    boolean hasOtherStore(AdvertisedState other) {
+        return storeId != 0 && other.storeId != 0 && storeId != other.storeId;
     }
 
     static AdvertisedState withoutCluster(Kind kind) {
@@ -115,13 +138,13 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, bool
         return isMember() && clusterId == otherClusterId;
     }
 
-    /**
-     * Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, and one for
-     * {@link #checksAddresses}. The last two are omitted as far as they are 0.
+    /** Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, one for
+     * {@link #checksAddresses}, eight for the store id and one for {@link #isRecorded}. Trailing fields that are 0 are
+     * omitted.
      */
     public byte[] toBytes() {
         int optionalBytes = checksAddresses ? 2 : lease == LeaseStatus.UNKNOWN ? 0 : 1;
-        byte[] bytes = new byte[MIN_BYTES + optionalBytes];
+        byte[] bytes = new byte[storeId != 0 ? MAX_BYTES : MIN_BYTES + optionalBytes];
         ByteBuffer.wrap(bytes).put((byte) kind.code).putLong(clusterId);
         if (lease != LeaseStatus.UNKNOWN) {
             bytes[MIN_BYTES] = lease == LeaseStatus.VALID ? LEASE_VALID : LEASE_NONE;
@@ -129,25 +152,31 @@ public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, bool
         if (checksAddresses) {
             bytes[MIN_BYTES + 1] = 1;
         }
+        if (storeId != 0) {
+            ByteBuffer.wrap(bytes).position(STORE_OFFSET).putLong(storeId).put((byte) (isRecorded ? 1 : 0));
+        }
         return bytes;
     }
 
     /**
      * Decodes the result of {@link #toBytes}. Returns empty for anything else, such as the metadata of a node that does
-     * not run formation. Bytes after the eleventh belong to a later version and are skipped.
+     * not run formation. Any further bytes belong to a later version and are skipped.
      */
     public static Optional<AdvertisedState> parse(byte[] bytes) {
         if (bytes.length < MIN_BYTES) {
             return Optional.empty();
         }
         long clusterId = ByteBuffer.wrap(bytes).getLong(1);
+        boolean hasStore = bytes.length >= MAX_BYTES;
         for (Kind kind : Kind.values()) {
             if (kind.code == bytes[0] && kind.hasCluster() == (clusterId != 0)) {
                 return Optional.of(new AdvertisedState(
                         kind,
                         clusterId,
                         kind == Kind.MEMBER ? parseLease(bytes) : LeaseStatus.UNKNOWN,
-                        bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1));
+                        bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1,
+                        hasStore ? ByteBuffer.wrap(bytes).getLong(STORE_OFFSET) : 0,
+                        hasStore && bytes[MAX_BYTES - 1] == 1));
             }
         }
         return Optional.empty();

@@ -41,6 +41,10 @@ final class CandidacyPolicy {
             return "is not one of its contact points [" + FormationAttempt.formatContacts(view.contacts())
                     + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes(view);
         }
+        if (settings.source() instanceof ContactSource.Store && !recordedCluster.isRecordKept()) {
+            return "cannot discover other nodes, because its store has no table for the cluster record; add it with: "
+                    + "./muster ctl schema --apply";
+        }
         String storeReason = recordedCluster.findBlockingReason(nowNanos);
         String voteReason = findVoteBlockingReason(nowNanos, view, maturity);
         if (storeReason == null || voteReason == null) {

@@ -6,7 +6,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The source from which a node discovers its contact points: a fixed list of seeds, a DNS name or a file. For a Muster
+ * The source from which a node discovers its contact points: a fixed list of seeds, a DNS name, a file or the store. For a Muster
  * {@code Node}, the setting {@code muster.discovery.method} selects it, and the default is {@code seeds}.
  */
 public sealed interface ContactSource {
@@ -70,4 +70,10 @@ public sealed interface ContactSource {
             }
         }
     }
+
+    /**
+     * The store that the nodes share, as set by {@code muster.discovery.method = store}. A node finds the members in
+     * the cluster record, and forms no cluster unless the store keeps one.
+     */
+    record Store() implements ContactSource {}
 }

@@ -17,12 +17,11 @@ public final class ContactSourceReader {
     private ContactSourceReader() {}
 
     /**
-     * Returns the contact points of a list or a file. Returns an empty set for a DNS source or a file that cannot be
-     * read.
+     * Returns the contact points of a list or a file. Returns an empty set for any other source, and for a file that cannot be read.
      */
     public static SortedSet<ContactPoint> readStaticContacts(ContactSource source) {
         try {
-            return source instanceof ContactSource.Dns
+            return source instanceof ContactSource.Dns || source instanceof ContactSource.Store
                     ? Collections.emptySortedSet()
                     : createDiscovery(source).lookup().contacts();
         } catch (IOException unreadable) {

@@ -10,6 +10,7 @@ import dev.muster.membership.lease.ClusterRecordClient;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.NodeFileLocks.ProcessState;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.Status;
@@ -19,6 +20,7 @@ import dev.muster.membership.wire.ControlTransport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -63,6 +65,8 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     /** SWIM's status or metadata for a node has changed. */
     record PeerUpdated(MemberState update) implements Command {}
 
+    record IsolationChanged(Isolation isolation) implements Command {}
+
     private record LookupSucceeded(ContactPointDiscovery.LookupResult result) implements Command {}
 
     private record LookupFailed(String reason) implements Command {}
@@ -73,7 +77,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private record AdmissionGranted(FormationOutput.Join join) implements Command {}
 
-    private record AdmissionDenied(String reason) implements Command {}
+    private record AdmissionDenied(Throwable failure) implements Command {}
 
     private record PredecessorChecked(NodeId node, boolean hasExited) implements Command {}
 
@@ -123,6 +127,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     private final Set<NodeId> members = new TreeSet<>();
     private final ContactPointSearch search;
     private FormationOutput.@Nullable Join join;
+    private Isolation isolation = Isolation.CONNECTED;
     private ClusterRecord lastRecord = ClusterRecord.NONE;
 
     private FormationActor(ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies dependencies) {
@@ -148,6 +153,10 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         return newReceiveBuilder()
                 .onMessage(FrameReceived.class, frameReceived -> onFrame(frameReceived.frame()))
                 .onMessage(PeerUpdated.class, peerUpdated -> onPeerUpdated(peerUpdated.update()))
+                .onMessage(IsolationChanged.class, changed -> {
+                    isolation = changed.isolation();
+                    return reportPeers();
+                })
                 .onMessage(
                         ClusterEventReceived.class,
                         clusterEventReceived -> onClusterEvent(clusterEventReceived.event()))
@@ -166,10 +175,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                         recordRequestFailed ->
                                 execute(protocol.onRecordFailure(nowNanos(), recordRequestFailed.reason())))
                 .onMessageEquals(Timer.TICK, () -> execute(protocol.tick(nowNanos())))
-                .onMessageEquals(
-                        Timer.LEASE,
-                        () -> execute(protocol.onLeaseStatus(
-                                nowNanos(), dependencies.downing().mayAct())))
+                .onMessageEquals(Timer.LEASE, this::onLeaseTimer)
                 .onMessageEquals(Timer.ASK, this::startLookup)
                 .onMessageEquals(Timer.TELL, this::logStatus)
                 .onMessageEquals(
@@ -215,7 +221,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     private Behavior<Command> onLookupSucceeded(ContactPointDiscovery.LookupResult result) {
-        dependencies.status().setContacts(search.onContactsDiscovered(result.contacts(), peers.keySet()));
+        dependencies.status().setContacts(search.onContactsDiscovered(nowNanos(), result.contacts(), peers.keySet()));
         finishLookup(String.join("; ", result.warnings()));
         return execute(protocol.onContactsDiscovered(
                 nowNanos(), search.resolveToKnownAddresses(result.contacts(), peers.keySet())));
@@ -249,10 +255,19 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     // Inputs from other nodes, SWIM and Pekko
 
-    private Behavior<Command> onFrame(ControlFrame frame) {
+    private Behavior<Command> onLeaseTimer() {
+        checkClusterRecorded();
+        return execute(protocol.onLeaseStatus(nowNanos(), dependencies.downing().mayAct()));
+    }
+
+    private void checkClusterRecorded() {
         if (dependencies.downing().hasClusterRecord()) {
             protocol.onClusterRecorded();
         }
+    }
+
+    private Behavior<Command> onFrame(ControlFrame frame) {
+        checkClusterRecorded();
         dependencies
                 .transport()
                 .decodeOrDrop(frame, dependencies.codec()::isFromSameCluster, dependencies.codec()::decode)
@@ -269,7 +284,12 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
             AdvertisedState.parse(update.metadata().bytes())
                     .ifPresent(advertisedState -> peers.put(update.node(), advertisedState));
         }
-        return execute(protocol.onPeersChanged(nowNanos(), peers));
+        return reportPeers();
+    }
+
+    /** An isolated node suspects no one, so it would otherwise wait forever for a cluster that has died. */
+    private Behavior<Command> reportPeers() {
+        return execute(protocol.onPeersChanged(nowNanos(), isolation == Isolation.ISOLATED ? new TreeMap<>() : peers));
     }
 
     private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
@@ -326,15 +346,15 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         getContext()
                 .pipeToSelf(
                         requestAdmission(output),
-                        (admitted, failure) -> failure == null
-                                ? new AdmissionGranted(output)
-                                : new AdmissionDenied(describeFailure(failure)));
+                        (admitted, failure) ->
+                                failure == null ? new AdmissionGranted(output) : new AdmissionDenied(failure));
     }
 
     /** Calls the user's admission function. If it throws, only this admission is denied and the actor keeps running. */
     private CompletionStage<?> requestAdmission(FormationOutput.Join output) {
         try {
-            return dependencies.admission().apply(output.members());
+            // The extra stage wraps every failure in a CompletionException.
+            return dependencies.admission().apply(output.members()).thenRun(() -> {});
         } catch (RuntimeException failure) {
             return CompletableFuture.failedStage(failure);
         }
@@ -358,8 +378,13 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     }
 
     private Behavior<Command> onAdmissionDenied(AdmissionDenied denied) {
+        if (denied.failure().getCause() instanceof StrangerException found) {
+            return execute(protocol.onStrangersFound(nowNanos(), found.strangers()));
+        }
         OneLineLogger.of(getContext())
-                .warn("This node does not join the cluster because the admission check failed: {}", denied.reason());
+                .warn(
+                        "This node does not join the cluster because the admission check failed: {}",
+                        describeFailure(denied.failure()));
         return this;
     }
 
@@ -371,7 +396,14 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                     .downing()
                     .attachRecordStore(output.advertisedState().clusterId(), dependencies.recordClient(), lastRecord);
         }
-        dependencies.swim().setMetadata(output.advertisedState().toBytes());
+        AdvertisedState own = output.advertisedState();
+        StrangerLog log = dependencies.status().strangerLog();
+        dependencies.swim().setMetadata(own.toBytes(), peer -> {
+            Optional<AdvertisedState> stranger =
+                    AdvertisedState.parse(peer.metadata().bytes()).filter(own::isStranger);
+            stranger.ifPresent(state -> log.warnOnce(peer.node().contactPoint(), own, state));
+            return stranger.isPresent();
+        });
     }
 
     @Override
@@ -448,7 +480,8 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private Behavior<Command> onRecordReceived(ClusterRecordClient.ProbedRecord snapshot) {
         lastRecord = snapshot.record();
-        search.addRecordedVoters(lastRecord.voters(), peers.keySet());
+        dependencies.status().setRecord(lastRecord);
+        search.addRecordedVoters(nowNanos(), lastRecord.voters(), peers.keySet());
         return execute(protocol.onRecordReceived(nowNanos(), snapshot.record(), snapshot.evidence()));
     }
 

@@ -70,7 +70,7 @@ public final class FormationCodec {
         } else if (message instanceof FormationMessage.AddressQuery query) {
             writeHeader(frame, ADDRESS_QUERY, query);
         } else if (message instanceof FormationMessage.AddressReply reply) {
-            writeHeader(frame, ADDRESS_REPLY, reply).writeNode(reply.holder());
+            writeHeader(frame, ADDRESS_REPLY, reply).writeNode(reply.holder()).writeVarint(reply.memberCount());
         } else if (message instanceof FormationMessage.ExitProof proof) {
             writeHeader(frame, EXIT_PROOF, proof).writeNode(proof.node());
         } else {
@@ -121,7 +121,11 @@ public final class FormationCodec {
             case INVITE -> new FormationMessage.Invite(attempt);
             case CONFIRM -> new FormationMessage.Confirm(attempt);
             case ADDRESS_QUERY -> new FormationMessage.AddressQuery(attempt);
-            case ADDRESS_REPLY -> new FormationMessage.AddressReply(attempt, frame.readNode());
+            case ADDRESS_REPLY ->
+                new FormationMessage.AddressReply(
+                        attempt,
+                        frame.readNode(),
+                        frame.remaining() > 0 ? (int) frame.readVarintAtMost(Integer.MAX_VALUE) : 0);
             case EXIT_PROOF -> new FormationMessage.ExitProof(attempt, frame.readNode());
             default -> throw new MalformedFrameException("kind must be between 1 and 9, was " + kind);
         };

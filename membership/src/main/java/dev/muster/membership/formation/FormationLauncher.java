@@ -1,9 +1,12 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.PeerHealth;
 import dev.muster.membership.Witness;
+import dev.muster.membership.discovery.ContactPointDiscovery;
 import dev.muster.membership.discovery.ContactPointSearch;
 import dev.muster.membership.discovery.SelfAliasDiscovery;
+import dev.muster.membership.discovery.StoreDiscovery;
 import dev.muster.membership.lease.ClusterRecordClient;
 import dev.muster.membership.lease.DowningConfig;
 import dev.muster.membership.lease.DowningExtension;
@@ -17,6 +20,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -38,14 +42,14 @@ public final class FormationLauncher {
      * Starts formation in {@code system} and returns the status through which its progress can be observed.
      *
      * @param admission returns a stage that completes once this node may join through the given nodes
-     * @param witness the store that all nodes share, or null if there is none
+     * @param store the store that all nodes share, or null if there is none
      * @throws IllegalStateException if the system does not use the SWIM failure detector
      */
     public static FormationStatus start(
             ExtendedActorSystem system,
             FormationSettings settings,
             Function<List<NodeId>, CompletionStage<?>> admission,
-            @Nullable Witness witness) {
+            @Nullable SharedStore store) {
         SwimExtension swim = SwimExtension.get(system);
         NodeId self = swim.self()
                 .orElseThrow(() -> new IllegalStateException(
@@ -53,27 +57,32 @@ public final class FormationLauncher {
                                 + ", because cluster formation finds other nodes through the SWIM failure detector"));
         Executor blockingExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
         FormationStatus status = new FormationStatus(blockingExecutor);
-        Duration maxLeaseDuration = witness == null ? null : maxLeaseDuration(system);
-        ClusterRecordClient recordClient = witness == null || maxLeaseDuration == null
+        Duration maxLeaseDuration = store == null ? null : maxLeaseDuration(system);
+        if (settings.source() instanceof ContactSource.Store && maxLeaseDuration == null) {
+            throw new IllegalArgumentException("discovery through the store needs the cluster record, which only the "
+                    + "downing strategy keep-majority without a role keeps; use that strategy, or another method");
+        }
+        ClusterRecordClient recordClient = store == null || maxLeaseDuration == null
                 ? null
                 : new ClusterRecordClient(
-                        witness,
+                        store.witness(),
                         self,
                         DowningExtension.get(system).fileLocks(),
                         blockingExecutor,
                         NodeThreads.of(system));
         SelfAliasDiscovery aliasDiscovery = new SelfAliasDiscovery(
-                ContactSourceReader.createDiscovery(settings.source()),
+                settings.source() instanceof ContactSource.Store
+                        ? createStoreDiscovery(self, store, swim, status)
+                        : ContactSourceReader.createDiscovery(settings.source()),
                 self.contactPoint(),
                 SelfAliasDiscovery.readBindAddress(
                         self.contactPoint(), system.settings().config()));
         NodeStartTime startTime =
                 new NodeStartTime(self, System.nanoTime(), Instant.now().getEpochSecond());
         FormationProtocol protocol = new FormationProtocol(startTime, settings, maxLeaseDuration, new SecureRandom());
-        if (DowningExtension.get(system).isLeaseRequired()
-                && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced()) {
-            protocol.enablePredecessorCheck();
-        }
+        protocol.enableAdmissionCheck(DowningExtension.get(system).isLeaseRequired()
+                && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced());
+        protocol.setStoreId(store == null ? 0 : store.id());
         FormationActor.Dependencies dependencies = new FormationActor.Dependencies(
                 self,
                 protocol,
@@ -91,6 +100,22 @@ public final class FormationLauncher {
                 recordClient);
         system.systemActorOf(createProps(dependencies), ACTOR_NAME);
         return status;
+    }
+
+    /** Every node searches for the members in the cluster record, so this only has to find other starting nodes. */
+    private static ContactPointDiscovery createStoreDiscovery(
+            NodeId self, @Nullable SharedStore store, SwimExtension swim, FormationStatus status) {
+        Witness startingNodes = store == null ? null : store.startingNodes();
+        return startingNodes == null
+                ? ContactPointDiscovery.fixed(new TreeSet<>(List.of(self.contactPoint())))
+                : new StoreDiscovery(
+                        self,
+                        startingNodes,
+                        status::isConfirmed,
+                        node -> swim.health().peers().stream()
+                                .anyMatch(peer ->
+                                        peer.node().equals(node) && peer.liveness() == PeerHealth.Liveness.ALIVE),
+                        System::nanoTime);
     }
 
     /**
@@ -115,6 +140,8 @@ public final class FormationLauncher {
             dependencies.swim().addListener(output -> {
                 if (output instanceof SwimOutput.MemberChanged changed) {
                     context.getSelf().tell(new FormationActor.PeerUpdated(changed.after()));
+                } else if (output instanceof SwimOutput.IsolationChanged changed) {
+                    context.getSelf().tell(new FormationActor.IsolationChanged(changed.isolation()));
                 }
             });
             return FormationActor.create(dependencies);

@@ -109,8 +109,10 @@ public sealed interface FormationMessage {
      * The reply to an {@link AddressQuery}.
      *
      * @param holder the member that has the address, or the asking node itself if it may join
+     * @param memberCount the number of live members that answer such queries, as the sender sees them and including
+     *     the sender; 0 if its release does not report that
      */
-    record AddressReply(long attemptId, NodeId holder) implements FormationMessage {}
+    record AddressReply(long attemptId, NodeId holder, int memberCount) implements FormationMessage {}
 
     /** Reports that the sender has proof of the exit of {@code node}, a member of the cluster with this id. */
     record ExitProof(long attemptId, NodeId node) implements FormationMessage {}

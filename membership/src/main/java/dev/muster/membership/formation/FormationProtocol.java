@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A node that sees a member of a confirmed cluster joins that cluster. Otherwise, once enough contact points are
  * live, the one with the lowest address becomes a candidate and requests votes from the others. With a quorum it
  * becomes the founder: it forms a cluster and invites its voters. That cluster is on probation. It is confirmed if it
- * reaches the required number of members within {@code confirmWithin}, and dissolved otherwise.
+ * reaches the required number of members within {@code confirmWithin}, and dissolved otherwise. A
+ * cluster that is in the store's record is never dissolved, because the record rules out a second one.
  *
  * <pre>{@code
  *            enough contact points, lowest           quorum of votes           enough members in time
@@ -54,8 +55,9 @@ public final class FormationProtocol {
     private final FormationVoter voter;
     private final FormationStateReporter stateReporter;
     private final OlderClusterDetector olderClusterDetector = new OlderClusterDetector();
+    private final StrangerFilter strangers = new StrangerFilter();
     private final RecordedClusterTracker recordedCluster;
-    private final PredecessorCheck predecessorCheck;
+    private final AdmissionCheck admissionCheck;
     private final long confirmWithinNanos;
     private final long matureAtNanos;
 
@@ -63,6 +65,7 @@ public final class FormationProtocol {
     private SortedSet<NodeId> members = Collections.emptySortedSet();
     private TargetCluster target = TargetCluster.NONE;
     private long nextTickNanos;
+    private long storeId;
     private boolean isLeaving;
     private boolean isClusterRecorded;
 
@@ -102,8 +105,9 @@ public final class FormationProtocol {
         this.view = new FormationView(self, nowNanos);
         this.candidate = new FormationCandidate(startTime, settings, random, recordedCluster, this.disabledRules);
         this.voter = new FormationVoter(self, settings, this.disabledRules);
-        this.predecessorCheck = new PredecessorCheck(self, view, nowNanos);
-        this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, predecessorCheck);
+        this.admissionCheck =
+                new AdmissionCheck(self, view, !disabledRules.contains(FormationRule.REACH_ALL), nowNanos);
+        this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, admissionCheck);
         this.confirmWithinNanos = settings.confirmWithin().toNanos();
         boolean isNeverYoung = settings.initialNodes() == 1 || disabledRules.contains(FormationRule.YOUNG_RUNS);
         this.matureAtNanos =
@@ -111,18 +115,23 @@ public final class FormationProtocol {
         this.nextTickNanos = nowNanos;
     }
 
-    /**
-     * Makes joiners wait for the removal of their predecessors; see {@link PredecessorCheck}. Call this before the
-     * first input if node leases are enforced. Any other downing relies on Pekko to remove a restarted member.
+    /** Makes joiners pass the {@link AdmissionCheck}. Call this before the first input.
+     *
+     * @param isLeaseEnforced whether node leases are enforced. Any other downing relies on Pekko to remove a restarted
+     *     member
      */
-    public void enablePredecessorCheck() {
+    public void enableAdmissionCheck(boolean isLeaseEnforced) {
         // Planted bug (simulation only): with the rule disabled, a join removes the member that has the same address.
-        if (!disabledRules.contains(FormationRule.AWAIT_PREDECESSOR)) {
-            predecessorCheck.enable();
-        }
+        admissionCheck.enable(isLeaseEnforced && !disabledRules.contains(FormationRule.AWAIT_PREDECESSOR));
+    }
+
+    /** Sets the nonzero id of this node's store. Call this before the first input if the node has one. */
+    public void setStoreId(long id) {
+        storeId = id;
     }
 
     /**
+     *
      * Handles timeouts and retransmissions. Call it at or after {@link #nextTickNanos}; an earlier call is harmless.
      */
     public List<FormationOutput> tick(long nowNanos) {
@@ -142,13 +151,55 @@ public final class FormationProtocol {
 
     /** Replaces the set of peers that the failure detector considers live, each with its latest advertised state. */
     public List<FormationOutput> onPeersChanged(long nowNanos, SortedMap<NodeId, AdvertisedState> peers) {
-        view.updatePeers(nowNanos, peers);
+        strangers.updatePeers(peers);
+        updateView(nowNanos);
         return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** Handles nodes through which this node was about to join, but which turned out to have another store. */
+    public List<FormationOutput> onStrangersFound(long nowNanos, Collection<NodeId> nodes) {
+        if (ignoresStrangers()) {
+            strangers.report(nodes);
+        }
+        updateView(nowNanos);
+        return advance(nowNanos, new ArrayList<>());
+    }
+
+    /** A node that has a cluster does not read the record again, so only one without a cluster compares it. */
+    private void updateView(long nowNanos) {
+        AdvertisedState own = advertisedState();
+        view.updatePeers(
+                nowNanos,
+                strangers.ownPeers(own, members, id -> own.clusterId() != 0 || recordedCluster.mayBeRecorded(id)));
+    }
+
+    // Planted bug (simulation only): with the rule disabled, the name alone identifies a cluster.
+    private boolean ignoresStrangers() {
+        return !disabledRules.contains(FormationRule.IGNORE_STRANGERS);
+    }
+
+    /** Returns whether this node's own store has its target cluster in the record. */
+    private boolean isTargetInOwnRecord() {
+        return storeId != 0
+                && recordedCluster.isRecordKept()
+                && (isClusterRecorded || recordedCluster.isRecordedCluster(target.clusterId()));
+    }
+
+    private boolean isTargetRecorded() {
+        return isTargetInOwnRecord()
+                || view.findRecordedPeer(id -> id == target.clusterId()).isPresent();
+    }
+
+    /** Returns whether the target cluster needs no probation, because the record rules out a second cluster. */
+    private boolean isTargetSafe() {
+        // Planted bug (simulation only): with the rule disabled, a slow cluster is dissolved.
+        return isTargetRecorded() && !disabledRules.contains(FormationRule.PATIENT_FOUNDING);
     }
 
     /** Replaces the member list of this node's cluster. The list must be empty until this node is a member itself. */
     public List<FormationOutput> onMembersChanged(long nowNanos, Collection<NodeId> currentMembers) {
         members = new TreeSet<>(currentMembers);
+        updateView(nowNanos);
         return advance(nowNanos, new ArrayList<>());
     }
 
@@ -164,6 +215,7 @@ public final class FormationProtocol {
     /** Handles the cluster record that the store returned for a read or a write, and shares any proofs of exit. */
     public List<FormationOutput> onRecordReceived(long nowNanos, ClusterRecord record, VoterEvidence evidence) {
         recordedCluster.onRecordReceived(nowNanos, record, evidence);
+        updateView(nowNanos);
         List<FormationOutput> outputs = new ArrayList<>();
         sendExitProofs(view.peers(), outputs);
         return advance(nowNanos, outputs);
@@ -176,13 +228,13 @@ public final class FormationProtocol {
     }
 
     /** Notes that this node's cluster has a record, which a member without a store learns only from its peers. */
-    void onClusterRecorded() {
+    public void onClusterRecorded() {
         isClusterRecorded = true;
     }
 
     /** Handles the proof that a {@link FormationOutput.CheckPredecessor} has found. */
     public List<FormationOutput> onPredecessorExited(long nowNanos, NodeId node) {
-        predecessorCheck.onPredecessorExited(nowNanos, node);
+        admissionCheck.onPredecessorExited(nowNanos, node);
         return advance(nowNanos, new ArrayList<>());
     }
 
@@ -234,11 +286,11 @@ public final class FormationProtocol {
         } else if (message instanceof FormationMessage.AddressQuery query) {
             onAddressQuery(from, query, outputs);
         } else if (message instanceof FormationMessage.AddressReply reply) {
-            predecessorCheck.onReply(reply, outputs);
+            admissionCheck.onReply(from, reply, outputs);
             sendExitProofs(List.of(from), outputs);
         } else if (message instanceof FormationMessage.ExitProof proof) {
             recordedCluster.onExitProved(proof.node());
-            predecessorCheck.onExitProof(proof.node(), members, outputs);
+            admissionCheck.onExitProof(proof.node(), members, outputs);
         } else {
             throw new AssertionError("Unhandled message " + message);
         }
@@ -268,9 +320,9 @@ public final class FormationProtocol {
 
     private void onAddressQuery(NodeId from, FormationMessage.AddressQuery query, List<FormationOutput> outputs) {
         if (stage == FormationStage.MEMBER && query.attemptId() == target.clusterId() && !members.isEmpty()) {
-            NodeId holder = predecessorCheck.findAddressHolder(
-                    from, members, recordedCluster.isRecordKept() || isClusterRecorded);
-            outputs.add(new FormationOutput.Send(from, new FormationMessage.AddressReply(query.attemptId(), holder)));
+            boolean hasStore = recordedCluster.isRecordKept() || isClusterRecorded;
+            outputs.add(
+                    new FormationOutput.Send(from, admissionCheck.reply(query.attemptId(), from, members, hasStore)));
         }
     }
 
@@ -310,9 +362,32 @@ public final class FormationProtocol {
         } else if (stage == FormationStage.MEMBER) {
             candidate.resendConfirmation(nowNanos, target.clusterId(), confirmWithinNanos, outputs);
         }
-        stateReporter.reportChanges(nowNanos, stage, maturity(nowNanos), target, outputs);
+        reportState(nowNanos, outputs);
         nextTickNanos = computeNextTickNanos(nowNanos);
         return outputs;
+    }
+
+    /** A member without a store advertises that of its cluster, so that strangers do not join through it. */
+    private void reportState(long nowNanos, List<FormationOutput> outputs) {
+        boolean hasCluster =
+                stage == FormationStage.FOUNDING || stage == FormationStage.INVITED || stage == FormationStage.MEMBER;
+        long advertisedStoreId = storeId != 0 || !hasCluster
+                ? storeId
+                : view.findRecordedPeer(id -> id == target.clusterId())
+                        .map(AdvertisedState::storeId)
+                        .orElse(0L);
+        AdvertisedState before = advertisedState();
+        stateReporter.reportChanges(
+                nowNanos,
+                stage,
+                maturity(nowNanos),
+                target,
+                ignoresStrangers() ? advertisedStoreId : 0,
+                ignoresStrangers() && hasCluster && isTargetInOwnRecord(),
+                outputs);
+        if (!advertisedState().equals(before)) {
+            updateView(nowNanos);
+        }
     }
 
     private void joinOrFormCluster(long nowNanos, List<FormationOutput> outputs) {
@@ -325,7 +400,8 @@ public final class FormationProtocol {
         if (clusterId != 0) {
             abandonAttempt(outputs);
             stage = FormationStage.JOINING;
-            if (!predecessorCheck.checkOrAsk(nowNanos, clusterId, outputs)) {
+            recordedCluster.readRecordIfDue(nowNanos, outputs); // The cluster may be replaced meanwhile.
+            if (!admissionCheck.checkOrAsk(nowNanos, clusterId, outputs)) {
                 return;
             }
             if (target.clusterId() != clusterId
@@ -338,7 +414,7 @@ public final class FormationProtocol {
         if (stage == FormationStage.JOINING) {
             stage = FormationStage.SEEKING;
         }
-        recordedCluster.updateGoneVoters(nowNanos, view, settings.source());
+        recordedCluster.updateGoneVoters(nowNanos, view, strangers, settings.source());
         if (recordedCluster.isHeldByOtherCluster(nowNanos)
                 && !voter.hasVoted()
                 && candidacyPolicy.isReadyToFound(nowNanos, view, maturity(nowNanos))) {
@@ -380,11 +456,11 @@ public final class FormationProtocol {
 
     /**
      * Handles a cluster accepting this node, possibly through a join request that the node has since abandoned. The
-     * node stays only if the cluster it tried to join is confirmed.
+     * node stays only if the cluster it tried to join is confirmed or recorded.
      */
     private void onBecameMember(List<FormationOutput> outputs) {
-        if (target.isConfirmed()) {
-            stage = FormationStage.MEMBER;
+        if (target.isConfirmed() || isTargetSafe()) {
+            markTargetConfirmed();
         } else {
             dissolve("became a member after its invitation had expired and must be restarted", outputs);
         }
@@ -392,7 +468,13 @@ public final class FormationProtocol {
 
     private void checkProbationAsFounder(long nowNanos, List<FormationOutput> outputs) {
         boolean isProbationOver = nowNanos - candidate.currentAttempt().startNanos() - confirmWithinNanos >= 0;
-        if (isProbationOver && !disabledRules.contains(FormationRule.PROBATION)) {
+        boolean hasEnoughMembers = members.size() >= candidacyPolicy.quorumSize();
+        if (isTargetSafe()) {
+            // Only a confirmed cluster admits other nodes than the voters, which may have died.
+            if (hasEnoughMembers || isProbationOver) {
+                confirmAsFounder(nowNanos);
+            }
+        } else if (isProbationOver && !disabledRules.contains(FormationRule.PROBATION)) {
             dissolve(
                     "dissolved the cluster it had formed, which reached only " + members.size() + " of "
                             + candidacyPolicy.quorumSize() + " required members (initial-nodes) within "
@@ -400,11 +482,15 @@ public final class FormationProtocol {
                     outputs);
         } else if (view.clusterToJoin() != 0) {
             dissolve("dissolved the cluster it was forming because another cluster already exists", outputs);
-        } else if (members.size() >= candidacyPolicy.quorumSize()) {
-            target = target.asConfirmed();
-            stage = FormationStage.MEMBER;
-            candidate.resetResendTimer(nowNanos);
+        } else if (hasEnoughMembers) {
+            confirmAsFounder(nowNanos);
         }
+    }
+
+    private void confirmAsFounder(long nowNanos) {
+        target = target.asConfirmed();
+        stage = FormationStage.MEMBER;
+        candidate.resetResendTimer(nowNanos);
     }
 
     private void checkProbationAsInvitee(long nowNanos, List<FormationOutput> outputs) {
@@ -412,7 +498,9 @@ public final class FormationProtocol {
             markTargetConfirmed();
         } else if (nowNanos - voter.invitationDeadlineNanos() >= 0
                 && !disabledRules.contains(FormationRule.PROBATION)) {
-            if (!members.isEmpty()) {
+            if (isTargetSafe()) {
+                markTargetConfirmed();
+            } else if (!members.isEmpty()) {
                 String founder = voter.currentVote().candidate().address();
                 dissolve("left the cluster formed by " + founder + ", as it was not confirmed in time", outputs);
             } else {
@@ -427,7 +515,13 @@ public final class FormationProtocol {
      */
     private void checkForOlderCluster(long nowNanos, List<FormationOutput> outputs) {
         target = new TargetCluster(view.resolveClusterId(members, target.clusterId()), target.joinNodes(), true);
-        olderClusterDetector.update(nowNanos, target.clusterId(), view, members);
+        olderClusterDetector.update(
+                nowNanos,
+                target.clusterId(),
+                ignoresStrangers() && isTargetRecorded(),
+                recordedCluster.isRecordNeeded(),
+                view,
+                members);
         boolean mayDissolve =
                 settings.initialNodes() > 1 && !isLeaving && !disabledRules.contains(FormationRule.YOUNGER_ENDS);
         if (mayDissolve

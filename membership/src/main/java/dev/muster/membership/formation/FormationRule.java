@@ -25,6 +25,14 @@ public enum FormationRule {
     CHALLENGE,
     /** A node does not join while an earlier node at its address is still a member. */
     AWAIT_PREDECESSOR,
-    /** When two confirmed clusters see each other, the members of the younger one shut down. */
+    /** A node does not join until every reachable member has answered it. */
+    REACH_ALL,
+    /** A node neither joins nor yields to a cluster that its store does not record. */
+    IGNORE_STRANGERS,
+    /** A cluster that is in the store's record is not dissolved because its members are slow to join. */
+    PATIENT_FOUNDING,
+    /** One node is enough to form a cluster after all members of the previous one have left. */
+    RESTART_ANY_SIZE,
+    /** When two confirmed clusters without a record see each other, the members of the younger one shut down. */
     YOUNGER_ENDS
 }

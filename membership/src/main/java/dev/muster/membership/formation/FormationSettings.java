@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param initialNodes the number of nodes that must vote before a cluster is formed, and must join it before it is
  *     confirmed; from 1 to 1000, set by {@code muster.initial-nodes}. Two clusters cannot form as long as this is more
  *     than half of the nodes that can vote. With 1, the contact point with the lowest address forms a cluster by
- *     itself. The default for a list is a majority of the list; other sources have no default
+ *     itself. The default for a list is a majority of the list, and for the store it is 1; other sources have no default
  * @param stableFor how long the contact points, and the set of live nodes among them, must stay unchanged before a node
  *     requests votes. It must not be negative, and should exceed the time that gossip takes to reach all nodes. The
  *     presets use 1 s (local), 3 s (lan) and 5 s (wan)
@@ -106,7 +106,8 @@ public record FormationSettings(
     }
 
     /**
-     * Returns the default number of initial nodes for a fixed list of contact points, which is a majority of the list.
+     * Returns the default number of initial nodes: a majority of a fixed list of contact points, or 1 for the store,
+     * whose record lets only one cluster form.
      *
      * @throws IllegalArgumentException if the source is DNS or a file, because the number of nodes it will return is
      *     unknown
@@ -114,6 +115,8 @@ public record FormationSettings(
     public static int defaultInitialNodes(ContactSource source) {
         if (source instanceof ContactSource.Listed listed) {
             return listed.contacts().size() / 2 + 1;
+        } else if (source instanceof ContactSource.Store) {
+            return 1;
         }
         throw new IllegalArgumentException(
                 "initialNodes must be given for contact points from DNS or a file: more than half of the nodes"

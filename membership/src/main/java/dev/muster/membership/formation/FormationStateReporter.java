@@ -16,7 +16,7 @@ final class FormationStateReporter {
     private final FormationView view;
     private final FormationCandidate candidate;
     private final FormationVoter voter;
-    private final PredecessorCheck predecessorCheck;
+    private final AdmissionCheck admissionCheck;
     private AdvertisedState.LeaseStatus lease = AdvertisedState.LeaseStatus.UNKNOWN;
     private @Nullable AdvertisedState lastAdvertised;
     private String statusText = "";
@@ -27,8 +27,8 @@ final class FormationStateReporter {
             FormationView view,
             FormationCandidate candidate,
             FormationVoter voter,
-            PredecessorCheck predecessorCheck) {
-        this.predecessorCheck = predecessorCheck;
+            AdmissionCheck admissionCheck) {
+        this.admissionCheck = admissionCheck;
         this.candidacyPolicy = candidacyPolicy;
         this.view = view;
         this.candidate = candidate;
@@ -56,9 +56,12 @@ final class FormationStateReporter {
             FormationStage stage,
             FormationMessage.Maturity maturity,
             TargetCluster target,
+            long storeId,
+            boolean isRecorded,
             List<FormationOutput> outputs) {
-        AdvertisedState advertisedState =
-                computeAdvertisedState(stage, maturity, target).withChecksAddresses(predecessorCheck.isEnabled());
+        AdvertisedState advertisedState = computeAdvertisedState(stage, maturity, target)
+                .withChecksAddresses(admissionCheck.isEnabled())
+                .withStore(storeId, isRecorded);
         if (!advertisedState.equals(lastAdvertised)) {
             lastAdvertised = advertisedState;
             outputs.add(new FormationOutput.Advertise(advertisedState));
@@ -106,10 +109,17 @@ final class FormationStateReporter {
     }
 
     private String describeJoining(TargetCluster target) {
-        Optional<NodeId> predecessor = predecessorCheck.predecessor();
+        Optional<NodeId> predecessor = admissionCheck.predecessor();
         if (predecessor.isPresent()) {
             return "is waiting for its cluster to remove " + predecessor.get() + ", an earlier node at this address; "
                     + "if that node is still running, give this one another address";
+        }
+        List<NodeId> silent = admissionCheck.silentMembersOf(view.clusterToJoin());
+        if (!silent.isEmpty()) {
+            return "is waiting to join until the live members [" + FormationAttempt.formatAddresses(silent)
+                    + "] answer it; if this lasts, repair the link between "
+                    + view.self().address()
+                    + " and those members, in both directions";
         }
         return target.joinNodes().isEmpty()
                 ? "is asking the members of its cluster whether it may join"

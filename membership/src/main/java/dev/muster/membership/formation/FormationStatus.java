@@ -1,20 +1,25 @@
 package dev.muster.membership.formation;
 
+import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
-/** The observable progress of cluster formation. Only {@link FormationActor} writes it, and any thread may read it. */
+/** The observable progress of cluster formation. Thread safe. */
 public final class FormationStatus {
     /** Runs the callbacks that callers attach to the stages, because those callbacks may block. */
     private final Executor callbackExecutor;
 
+    private final StrangerLog strangerLog = new StrangerLog();
     private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
     private final CompletableFuture<String> dissolved = new CompletableFuture<>();
     private volatile SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
+    private volatile @Nullable ClusterRecord record;
     private volatile boolean isAwaitingFirstAnswer;
     private volatile String statusText = "";
     private volatile String discoveryProblem = "";
@@ -25,6 +30,23 @@ public final class FormationStatus {
 
     void setContacts(SortedSet<ContactPoint> newContacts) {
         contacts = newContacts;
+    }
+
+    void setRecord(ClusterRecord next) {
+        record = next;
+    }
+
+    /** Returns the cluster record as formation last read it, or an empty value before the first read. */
+    public Optional<ClusterRecord> record() {
+        return Optional.ofNullable(record);
+    }
+
+    public StrangerLog strangerLog() {
+        return strangerLog;
+    }
+
+    boolean isConfirmed() {
+        return confirmed.isDone();
     }
 
     void setAwaitingFirstAnswer(boolean isAwaiting) {

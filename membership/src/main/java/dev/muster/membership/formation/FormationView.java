@@ -6,18 +6,20 @@ import dev.muster.membership.record.ClusterIds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /**
  * A node's view of its surroundings during formation: the discovered contact points, the live peers with their
  * advertised states, and how long the live contact points have been stable.
  */
 final class FormationView {
-    private static final int MAX_JOIN_NODES = 8;
+    static final int MAX_JOIN_NODES = 8;
 
     private final NodeId self;
     private SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
@@ -81,6 +83,10 @@ final class FormationView {
     /** Returns the time of the last change to the contact points or to the live nodes among them. */
     long stableSinceNanos() {
         return stableSinceNanos;
+    }
+
+    NodeId self() {
+        return self;
     }
 
     SortedSet<ContactPoint> contacts() {
@@ -180,6 +186,13 @@ final class FormationView {
         return oldest;
     }
 
+    /** Returns the state of a peer that has found its cluster in the record of its store, if that cluster matches. */
+    Optional<AdvertisedState> findRecordedPeer(LongPredicate isCluster) {
+        return peers.values().stream()
+                .filter(peer -> peer.isRecorded() && isCluster.test(peer.clusterId()))
+                .findFirst();
+    }
+
     /** Returns whether a peer advertises that it is a member of the given confirmed cluster. */
     boolean hasVisibleMemberOf(long clusterId) {
         return peers.values().stream().anyMatch(advertisedState -> advertisedState.isMemberOf(clusterId));
@@ -224,9 +237,14 @@ final class FormationView {
 
     /** Returns up to eight visible members of a confirmed cluster, those with the lowest addresses. */
     List<NodeId> joinNodesOf(long clusterId) {
+        return membersOf(clusterId).stream().limit(MAX_JOIN_NODES).toList();
+    }
+
+    /** Returns all visible members of a confirmed cluster, in address order. */
+    List<NodeId> membersOf(long clusterId) {
         List<NodeId> members = new ArrayList<>();
         peers.forEach((node, advertisedState) -> {
-            if (members.size() < MAX_JOIN_NODES && advertisedState.isMemberOf(clusterId)) {
+            if (advertisedState.isMemberOf(clusterId)) {
                 members.add(node);
             }
         });

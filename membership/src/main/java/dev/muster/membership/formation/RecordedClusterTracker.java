@@ -44,7 +44,9 @@ final class RecordedClusterTracker {
     private boolean haveAllExited;
     private boolean showsLife;
     private long allExitedSinceNanos;
+    private boolean isRecordCopied;
     private long lastRevision;
+    private long lastClusterId;
     private String lastFailure = "";
 
     /**
@@ -76,9 +78,12 @@ final class RecordedClusterTracker {
 
     void onRecordReceived(long nowNanos, ClusterRecord record, VoterEvidence nextEvidence) {
         lastRecord = record;
-        previousVoterCount = isOwnAttempt(record) || isUnjoinedFirstCluster(record)
-                ? previousVoterCount
-                : record.voters().size();
+        lastClusterId = record.clusterId();
+        if (nextEvidence.hasRecordExpired() || !(isOwnAttempt(record) || isUnjoinedFirstCluster(record))) {
+            // Planted bug (simulation only): with the rule disabled, a clean stop restores the initial quorum.
+            int minCount = disabledRules.contains(FormationRule.RESTART_ANY_SIZE) ? 0 : 1;
+            previousVoterCount = Math.max(minCount, record.voters().size());
+        }
         evidence = nextEvidence;
         exitedVoters.addAll(evidence.exited());
         exitedVoters.retainAll(record.voters());
@@ -147,11 +152,18 @@ final class RecordedClusterTracker {
         if (lastRecord != null && !isRequestPending) {
             markRequestSent(nowNanos);
             ownClusterIds.add(clusterId);
-            List<NodeId> formerMembers =
-                    isUnjoinedFirstCluster(lastRecord) ? List.of() : List.copyOf(lastRecord.voters());
             outputs.add(new FormationOutput.WriteRecord(RecordMarks.reset(
-                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), formerMembers), true)));
+                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), membersToRemember(lastRecord)), true)));
         }
+    }
+
+    /** Even if all voters have left, one of them stays in the record, to show that this is not the first cluster. */
+    private static List<NodeId> membersToRemember(ClusterRecord record) {
+        if (isUnjoinedFirstCluster(record)) {
+            return List.of();
+        }
+        List<NodeId> former = RecordMarks.formerMembers(record);
+        return record.voters().isEmpty() ? List.of(former.get(former.size() - 1)) : List.copyOf(record.voters());
     }
 
     /**
@@ -159,7 +171,7 @@ final class RecordedClusterTracker {
      * such a cluster must not lower the quorum for the next one.
      */
     private static boolean isUnjoinedFirstCluster(ClusterRecord record) {
-        return record.voters().size() <= 1 && RecordMarks.formerMembers(record).isEmpty();
+        return record.voters().size() + RecordMarks.formerMembers(record).size() <= 1;
     }
 
     private void markRequestSent(long nowNanos) {
@@ -168,7 +180,7 @@ final class RecordedClusterTracker {
     }
 
     /** Recomputes which recorded voters are gone, and whether an unanswered challenge would be conclusive. */
-    void updateGoneVoters(long nowNanos, FormationView view, ContactSource source) {
+    void updateGoneVoters(long nowNanos, FormationView view, StrangerFilter strangers, ContactSource source) {
         ClusterRecord record = lastRecord;
         if (record == null) {
             return;
@@ -180,7 +192,8 @@ final class RecordedClusterTracker {
         }
         // A restarted node of an earlier release uses the store too, and may be waiting for this one to form a cluster.
         showsLife = evidence.showsLife() && !view.hasPeerOfEarlierRelease();
-        if (showsLife) {
+        isRecordCopied = !record.voters().isEmpty() && strangers.hasReportedMemberOf(record.clusterId());
+        if (showsLife || isRecordCopied) {
             challenge.restart();
         }
         isReplaceableImmediately =
@@ -214,6 +227,7 @@ final class RecordedClusterTracker {
                 && maxLeaseDuration != null
                 && nowNanos - allExitedSinceNanos >= maxLeaseDuration.toNanos();
         return lastRecord != null
+                && !isRecordCopied
                 && (isReplaceableImmediately || haveLeasesEnded || (isChallengeConclusive && challenge.hasSucceeded()));
     }
 
@@ -228,6 +242,16 @@ final class RecordedClusterTracker {
         return ownClusterIds.contains(record.clusterId());
     }
 
+    /** Returns whether the cluster is the one that this node last found in the record, or no record is kept. */
+    boolean mayBeRecorded(long clusterId) {
+        return !isRecordKept() || lastClusterId == clusterId;
+    }
+
+    /** Returns whether this node uses a cluster record, if only through other members. */
+    boolean isRecordNeeded() {
+        return maxLeaseDuration != null;
+    }
+
     boolean isRecordedCluster(long clusterId) {
         return lastRecord != null && lastRecord.clusterId() == clusterId;
     }
@@ -239,7 +263,7 @@ final class RecordedClusterTracker {
 
     /**
      * Returns the number of votes needed for a new cluster: {@code initialNodes}, or half of the previous cluster's
-     * voters (rounded up) if that is less. The lower number is safe because the store lets only one cluster form.
+     * voters (rounded up) if that is less, or one if they have all left. The lower number is safe because the store lets only one cluster form.
      */
     int quorumSize(int initialNodes) {
         return previousVoterCount == 0 ? initialNodes : Math.min(initialNodes, (previousVoterCount + 1) / 2);
@@ -262,7 +286,11 @@ final class RecordedClusterTracker {
 
     private String describeCluster(ClusterRecord record) {
         String voters = "[" + FormationAttempt.formatAddresses(List.copyOf(record.voters())) + "]";
-        if (haveAllExited) {
+        if (isRecordCopied) {
+            return "it is running, but on another store, of which this node's is a copy. Connect this node to that "
+                    + "store. To run a separate cluster on the copy, keep it from reaching that one, for example with "
+                    + "its own certificate authority";
+        } else if (haveAllExited) {
             return "its members have stopped, and their leases are about to expire";
         } else if (showsLife && !RecordMarks.isAnswering(record)) {
             return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
@@ -270,8 +298,8 @@ final class RecordedClusterTracker {
                     + "start again, or run: ./muster ctl cluster without";
         } else if (challenge.wasAnswered() || showsLife) {
             return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
-                    + "set muster.host on all nodes to addresses at which they reach each other, and list them in "
-                    + "muster.seeds. Otherwise, this node starts when that cluster has stopped";
+                    + "set muster.discovery.method to store on all nodes, or set muster.host and muster.seeds, and "
+                    + "check that they reach each other. Otherwise, this node starts when that cluster has stopped";
         } else if (isChallengeConclusive) {
             return "its members " + voters + " may still be running, and are replaced if they do not answer a "
                     + "challenge in the store";

@@ -66,6 +66,11 @@ public final class ClusterRecordClient {
 
     /** Checks the file locks of the record's members, and also their ports and activity if they ignore challenges. */
     public CompletionStage<ProbedRecord> probeMembers(ClusterRecord record) {
+        if (record.equals(ClusterRecord.NONE) && witness instanceof ActivityWitness observer) {
+            return callWithTimeout(store -> observer.hasRecordExpired())
+                    .thenApply(hasExpired -> new ProbedRecord(
+                            record, new VoterEvidence(new TreeSet<>(), new TreeSet<>(), false, hasExpired)));
+        }
         boolean ignoresChallenges = !record.voters().isEmpty() && !RecordMarks.isAnswering(record);
         CompletionStage<Boolean> activity = ignoresChallenges && witness instanceof ActivityWitness observer
                 ? CompletableFuture.supplyAsync(
@@ -96,7 +101,7 @@ public final class ClusterRecordClient {
             }
         }
         return new VoterEvidence(
-                exited, refusing, isActive || 2 * running > record.voters().size());
+                exited, refusing, isActive || 2 * running > record.voters().size(), false);
     }
 
     private boolean hasLocalAddress(NodeId node) {

@@ -10,6 +10,7 @@ import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -50,7 +51,10 @@ final class ClusterRecordUpdater {
     private final long leaseNanos;
 
     private final SortedSet<NodeId> recordAwareMembers = new TreeSet<>();
-    private final SortedSet<NodeId> answeringMembers = new TreeSet<>();
+
+    /** The members whose release does not answer challenges. It is too old to stay, so there are normally none. */
+    private final SortedSet<NodeId> unansweringMembers = new TreeSet<>();
+
     private final SortedSet<NodeId> evicted = new TreeSet<>();
     private boolean isAwaitingStore = true;
     private long lastRequestNanos;
@@ -95,8 +99,10 @@ final class ClusterRecordUpdater {
     /** Notes what the voter's release supports, and adopts its confirmation. */
     void onVote(NodeId from, LeaseMessage.Vote vote) {
         noteRecordSupport(from, vote.recordRevision());
-        if (isEnabled && vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
-            answeringMembers.add(from);
+        if (vote.confirmedNanos() == LeaseMessage.CHALLENGES_UNSUPPORTED) {
+            unansweringMembers.add(from);
+        } else if (isEnabled) {
+            unansweringMembers.remove(from);
             confirmation.onVote(vote);
         }
     }
@@ -304,7 +310,7 @@ final class ClusterRecordUpdater {
         Optional<ClusterRecord> next = recordedVoters.computeNextRecord(census, hasLease);
         ClusterRecord current = recordedVoters.record();
         boolean isVoter = current.voters().contains(self);
-        if (next.isEmpty() && isVoter && !recordedVoters.isAnswering() && areAllAnswering(current.voters())) {
+        if (next.isEmpty() && isVoter && recordedVoters.isAnswering() != areAllAnswering(current.voters())) {
             next = Optional.of(rewrite(current));
         }
         // Planted bug (simulation only): with the rule disabled, a living cluster is replaced.
@@ -360,15 +366,13 @@ final class ClusterRecordUpdater {
         return record.next(record.clusterId(), record.voters(), record.out());
     }
 
+    /** A voter that has not voted yet counts as answering, or the record of a crashed cluster could never be replaced. */
     private boolean areAllAnswering(SortedSet<NodeId> voters) {
-        return voters.stream()
-                .allMatch(node -> node.equals(self)
-                        || answeringMembers.contains(node)
-                        || (recordedVoters.isAnswering()
-                                && recordedVoters.record().voters().contains(node)));
+        return Collections.disjoint(voters, unansweringMembers);
     }
 
     /**
+     *
      * Returns how long this node leaves a stale record to the other members. Pekko publishes one gossip update as one
      * event per member, so a node can see itself become up before it sees a member that joined at the same time. The
      * extra lease period lets that event arrive, which keeps the member from being recorded as removed.
@@ -394,7 +398,7 @@ final class ClusterRecordUpdater {
 
     void retainMembers(Collection<NodeId> members) {
         recordAwareMembers.retainAll(members);
-        answeringMembers.retainAll(members);
+        unansweringMembers.retainAll(members);
         evicted.retainAll(members);
     }
 }

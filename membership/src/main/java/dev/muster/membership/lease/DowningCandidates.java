@@ -18,7 +18,11 @@ import java.util.TreeSet;
 /**
  * Selects the members that this node claims for downing, and when. A member that is proven or presumed dead is a
  * candidate immediately, and an unreachable member once the set of unreachable members is stable. The surviving members
- * take turns in address order, so that normally only one of them makes the claims. Not thread safe.
+ * take turns in address order, so that normally only one of them makes the claims.
+ *
+ * <p>Silence says little about a member while this node is late itself, because its process stalled or because votes
+ * take longer than a lease. Until {@value #LEASES_AFTER_LATENESS} lease periods afterward, it claims only members whose
+ * exit is proved and those that have to go anyway. Not thread safe.
  */
 final class DowningCandidates {
     /**
@@ -33,13 +37,18 @@ final class DowningCandidates {
      */
     private static final int FIRST_RESPONDERS = 3;
 
+    private static final int LEASES_AFTER_LATENESS = 2;
+
     private final NodeId self;
+    private final long leaseNanos;
     private final long turnDelayNanos;
     private final DeadMemberTracker deadMembers;
     private final Set<DowningRule> disabledRules;
     private final StabilityTimer unreachableTimer;
     private final StabilityTimer brokenLinkTimer;
     private final SortedMap<NodeId, Long> candidateSinceNanos = new TreeMap<>();
+    private long lastUpdateNanos;
+    private long lateUntilNanos;
 
     DowningCandidates(
             NodeId self,
@@ -49,11 +58,34 @@ final class DowningCandidates {
             long nowNanos) {
         long stableAfterNanos = settings.stableAfter().toNanos();
         this.self = self;
+        this.leaseNanos = settings.lease().toNanos();
+        this.lastUpdateNanos = nowNanos;
+        this.lateUntilNanos = nowNanos;
         this.turnDelayNanos = settings.renewInterval().toNanos();
         this.deadMembers = deadMembers;
         this.disabledRules = disabledRules;
         this.unreachableTimer = new StabilityTimer(stableAfterNanos, nowNanos);
         this.brokenLinkTimer = new StabilityTimer(BROKEN_LINK_STABILITY_FACTOR * stableAfterNanos, nowNanos);
+    }
+
+    /** Notes that this node is late, and cannot trust its view of who is silent. */
+    void onLate(long nowNanos) {
+        // Planted bug (simulation only): with the rule disabled, slow nodes remove each other.
+        if (!disabledRules.contains(DowningRule.LATE_NODES_WAIT)) {
+            lateUntilNanos = nowNanos + LEASES_AFTER_LATENESS * leaseNanos;
+        }
+    }
+
+    /** Notes that this node is running. Call this for every input, because a long gap counts as a stall. */
+    void onRunning(long nowNanos) {
+        if (nowNanos - lastUpdateNanos > leaseNanos / 2) {
+            onLate(nowNanos);
+        }
+        lastUpdateNanos = nowNanos;
+    }
+
+    private boolean isLate(long nowNanos) {
+        return lateUntilNanos - nowNanos > 0;
     }
 
     /** Updates the stability timers from the current view. */
@@ -87,7 +119,9 @@ final class DowningCandidates {
         decisions.inheritedVictims().stream()
                 .filter(picture.census()::isIn)
                 .forEach(node -> claims.putIfAbsent(node, Claim.Kind.UNREACHABLE));
-        hinted.forEach(node -> claims.putIfAbsent(node, Claim.Kind.DEAD));
+        if (!isLate(nowNanos)) {
+            hinted.forEach(node -> claims.putIfAbsent(node, Claim.Kind.DEAD));
+        }
         candidateSinceNanos.keySet().retainAll(claims.keySet());
         claims.keySet().forEach(node -> candidateSinceNanos.putIfAbsent(node, nowNanos));
         if (!claims.isEmpty()) {
@@ -114,7 +148,7 @@ final class DowningCandidates {
         }
         boolean isStable = unreachableTimer.isStable(nowNanos) && brokenLinkTimer.isStable(nowNanos);
         // Planted bug (simulation only): with the rule disabled, members are claimed as soon as they are unreachable.
-        if (isStable || disabledRules.contains(DowningRule.STABLE_PERIOD)) {
+        if ((isStable || disabledRules.contains(DowningRule.STABLE_PERIOD)) && !isLate(nowNanos)) {
             judgement.victims().forEach(node -> candidates.putIfAbsent(node, Claim.Kind.UNREACHABLE));
         }
         return candidates;

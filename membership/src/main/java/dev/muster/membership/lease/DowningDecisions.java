@@ -182,7 +182,8 @@ final class DowningDecisions {
         if (!leftGracefully && !isFenced && !node.equals(self)) {
             outputs.add(new DowningOutput.RemovedUnfenced(node, nowNanos + grantor.grantDurationNanos()));
         }
-        if (leftGracefully) {
+        // An exiting member has long ceased to count toward a decision, whether or not it became unreachable later.
+        if (voter.phase() == Phase.EXITING) {
             holder.exemptFromPastQuorums(node);
         }
     }

@@ -46,6 +46,10 @@ public enum DowningRule {
     CONFIRM_RECORD,
     /** Even a dead member is downed only with the agreement of a quorum. */
     QUORUM_FOR_THE_DEAD,
+    /** A node without a lease keeps running while a quorum answers its renewals, however late. */
+    LATE_VOTES_COUNT,
+    /** A node that was late itself recently claims no member without proof of its exit. */
+    LATE_NODES_WAIT,
     /** A decision lists its victims in sorted order, regardless of the order in which they were detected. */
     SORTED_VICTIMS,
     /** A renewal that gets no quorum from its first recipients is also sent to the remaining members. */

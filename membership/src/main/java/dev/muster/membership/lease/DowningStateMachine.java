@@ -2,6 +2,7 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
@@ -169,7 +170,9 @@ public final class DowningStateMachine {
     public List<DowningOutput> onStoreReply(long nowNanos, ClusterRecord storedRecord) {
         List<DowningOutput> outputs = new ArrayList<>();
         boolean isOwnCluster = recordUpdater.belongsToThisCluster(storedRecord, picture.census());
-        if (!isOwnCluster && !recordedVoters.record().voters().isEmpty()) {
+        if (!isOwnCluster && recordedVoters.isEarlierRevision(storedRecord)) {
+            recordUpdater.onRequestFailed(false); // The reply was delayed while all voters were replaced.
+        } else if (!isOwnCluster && !recordedVoters.record().voters().isEmpty()) {
             downSelfAsLost(nowNanos, outputs);
         } else if (!isOwnCluster) {
             if (recordUpdater.onOtherRecord(nowNanos, storedRecord)) {
@@ -326,6 +329,7 @@ public final class DowningStateMachine {
      */
     public List<DowningOutput> onMachineSuspended(long nowNanos) {
         holder.dropLease(nowNanos);
+        candidates.onLate(nowNanos);
         deadMembers.forgetOutlived();
         recordUpdater.onMachineSuspended(nowNanos);
         renewals.requestImmediateRenewal();
@@ -375,12 +379,15 @@ public final class DowningStateMachine {
         if (vote.number() > renewalNumber) {
             return; // It answers another node at this address.
         }
+
         recordUpdater.onVote(from, vote);
         claimTracker.onVote(nowNanos, from, vote);
         boolean isBarred = recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(from);
         boolean isRecordCurrent =
                 vote.recordRevision() <= recordedVoters.record().revision();
-        if (vote.grant() == LeaseMessage.Grant.GRANTED && !isBarred && isRecordCurrent) {
+        boolean isGranted = vote.grant() == LeaseMessage.Grant.GRANTED && !isBarred && isRecordCurrent;
+        holder.onVote(nowNanos, vote.number(), from, isGranted);
+        if (isGranted) {
             holder.onGrant(vote.number(), from);
         }
     }
@@ -413,6 +420,10 @@ public final class DowningStateMachine {
 
     private List<DowningOutput> advance(long nowNanos, List<DowningOutput> outputs) {
         holder.countGrants(nowNanos);
+        candidates.onRunning(nowNanos);
+        if (holder.countLateVotes(nowNanos)) {
+            candidates.onLate(nowNanos);
+        }
         if (hasDownedSelf || !picture.census().isIn(self)) {
             holder.dropLease(nowNanos);
         } else {
@@ -424,6 +435,7 @@ public final class DowningStateMachine {
                 grantor.onVotersChanged(nowNanos);
             }
             trackOutlivedMembers(nowNanos, outputs);
+            inheritVanishedMembers();
             decisions.withdrawObsoleteDecisions(picture.census(), judgement, exitHints.findPresumedDead(nowNanos));
             updateClaims(nowNanos);
             if (renewals.isDue(nowNanos)) {
@@ -453,6 +465,21 @@ public final class DowningStateMachine {
             outputs.add(new DowningOutput.LeaseExpiryChanged(publishedExpiryNanos));
         }
         return outputs;
+    }
+
+    /**
+     * Downs unreachable members that are still leaving here, although the record shows that they have exited. If they
+     * were the majority, nothing else would remove them, and no node could join again.
+     */
+    private void inheritVanishedMembers() {
+        for (Accusation accusation : picture.accusations()) {
+            NodeId node = accusation.accused();
+            if (accusation.accuser().equals(self)
+                    && recordedVoters.formerMembers().contains(node)
+                    && picture.census().possible().contains(node)) {
+                decisions.inheritVictims(List.of(node));
+            }
+        }
     }
 
     /**
@@ -578,7 +605,8 @@ public final class DowningStateMachine {
         return recordUpdater.isConfirmed(holder.expiryNanos()) ? holder.expiryNanos() : confirmation.expiryNanos();
     }
 
-    boolean hasClusterRecord() {
+    /** Returns whether this node has a cluster record that applies to its cluster. */
+    public boolean hasClusterRecord() {
         return recordedVoters.hasRecord();
     }
 

@@ -33,6 +33,11 @@ final class LeaseHolder {
     /** The numbers of the renewals that have received a grant since the last {@link #countGrants}. */
     private final SortedSet<Long> uncountedRenewals = new TreeSet<>();
 
+    /** The members that have granted a renewal or voted late since this node last had a lease or a late quorum. */
+    private final SortedSet<NodeId> recentVoters = new TreeSet<>();
+
+    private boolean hasLateVote;
+
     LeaseHolder(
             NodeId self,
             DowningSettings settings,
@@ -109,6 +114,35 @@ final class LeaseHolder {
         uncountedRenewals.add(renewalNumber);
     }
 
+    /** Notes a vote for {@link #countLateVotes}. A denial that arrives in time does not show slowness. */
+    void onVote(long nowNanos, long renewalNumber, NodeId voter, boolean isGranted) {
+        if (!lease.isValid(nowNanos)) {
+            boolean isLate = !lease.mayStillGiveLease(nowNanos, renewalNumber);
+            hasLateVote |= isLate;
+            if (isLate || isGranted) {
+                recentVoters.add(voter);
+            }
+        }
+    }
+
+    /**
+     * Returns whether a quorum has answered this node, but too late for a lease, and if so restarts the self-downing
+     * timer. Members answer only other members, so this node has been neither removed nor cut off.
+     */
+    boolean countLateVotes(long nowNanos) {
+        recentVoters.add(self);
+        boolean isLateQuorum = hasLateVote && !lease.isValid(nowNanos) && jointQuorum.isQuorum(recentVoters);
+        if (isLateQuorum || lease.isValid(nowNanos)) {
+            recentVoters.clear();
+            hasLateVote = false;
+        }
+        // Planted bug (simulation only): with the rule disabled, slow nodes time out together.
+        if (isLateQuorum && !disabledRules.contains(DowningRule.LATE_VOTES_COUNT)) {
+            selfDowningTimer.restartWait();
+        }
+        return isLateQuorum;
+    }
+
     /** Checks whether the grants that were stored since the last call complete a quorum. */
     void countGrants(long nowNanos) {
         uncountedRenewals.forEach(renewalNumber -> evaluateRenewal(nowNanos, renewalNumber));
@@ -122,7 +156,8 @@ final class LeaseHolder {
     private void evaluateRenewal(long nowNanos, long renewalNumber) {
         if (jointQuorum.isSelfVoter()) {
             updateLease(nowNanos);
-        } else if (lease.isGrantedByQuorum(nowNanos, renewalNumber, jointQuorum::isQuorum)) {
+        } else if (lease.isGrantedByQuorum(
+                nowNanos, renewalNumber, side -> side.size() > 1 && jointQuorum.isQuorum(side))) {
             jointQuorum.clearHistory();
             selfDowningTimer.reset(nowNanos);
         }
@@ -248,6 +283,11 @@ final class LeaseHolder {
                             && isQuorum.test(renewal.grantors()));
         }
 
+        /** Returns whether the given renewal is pending and a lease based on it would still be valid. */
+        boolean mayStillGiveLease(long nowNanos, long renewalNumber) {
+            return isGrantedByQuorum(nowNanos, renewalNumber, anyGrantors -> true);
+        }
+
         /** Returns whether {@link #isGrantedByQuorum} holds for any pending renewal. */
         boolean isAnyGrantedBy(long nowNanos, Predicate<SortedSet<NodeId>> isQuorum) {
             return pendingRenewals.stream()
@@ -305,7 +345,7 @@ final class LeaseHolder {
     }
 
     /**
-     * Limits how long this node runs without a lease before it downs itself. The limit is {@code give-up-after} if the
+     * Limits how long this node runs without a lease, and without votes from a quorum, before it downs itself. The limit is {@code give-up-after} if the
      * node sees that it is on the losing side, and at least ten lease periods otherwise.
      *
      * <p>The second limit is needed because a removed node is never readmitted and may never be notified: the members
@@ -313,7 +353,7 @@ final class LeaseHolder {
      * process was paused or was waiting for the store does not count.
      *
      * <p>A node with actors that do not check the lease has a third limit, on which their {@link RemovalMargin} relies.
-     * It also applies while the store is unavailable. Not thread safe.
+     * It also applies while the store is unavailable and while votes arrive late. Not thread safe.
      */
     static final class SelfDowningTimer {
         /** Long enough for gossip to spread a new member to all others. */
@@ -341,6 +381,11 @@ final class LeaseHolder {
 
         void onUnleasedActorsStarted() {
             hasUnleasedActors = true;
+        }
+
+        /** Restarts the first two limits. */
+        void restartWait() {
+            waitedNanos = 0;
         }
 
         /** Restarts the timer, because this node has a lease or would have one if it were up. */

@@ -57,6 +57,11 @@ final class RecordedVoters {
         return record.revision() > 0;
     }
 
+    /** Returns whether {@code other} is an earlier revision of the record of this cluster. */
+    boolean isEarlierRevision(ClusterRecord other) {
+        return other.clusterId() == record.clusterId() && other.revision() < record.revision();
+    }
+
     /** Returns whether the record states that all of its voters answer challenges. */
     boolean isAnswering() {
         return isAnswering;

@@ -11,9 +11,11 @@ import java.util.SortedSet;
  * @param refusing the voters that have a local address whose port is closed. This is only a hint, because another
  *     container can have the same address
  * @param showsLife whether file locks or the store show that the cluster is running
+ * @param hasRecordExpired whether there is no record because the store has discarded that of a stopped cluster
  */
-public record VoterEvidence(SortedSet<NodeId> exited, SortedSet<NodeId> refusing, boolean showsLife) {
+public record VoterEvidence(
+        SortedSet<NodeId> exited, SortedSet<NodeId> refusing, boolean showsLife, boolean hasRecordExpired) {
     public static VoterEvidence ofExited(SortedSet<NodeId> exited) {
-        return new VoterEvidence(exited, Collections.emptySortedSet(), false);
+        return new VoterEvidence(exited, Collections.emptySortedSet(), false, false);
     }
 }

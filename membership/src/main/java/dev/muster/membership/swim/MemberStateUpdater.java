@@ -63,6 +63,7 @@ final class MemberStateUpdater {
     private final SuspicionTimers suspicions = new SuspicionTimers();
     private final Set<NodeId> echoRecipients = new HashSet<>();
     private long echoPeriodStartNanos;
+    private Predicate<MemberState> strangerTest = update -> false;
 
     /** Creates an updater that calls {@code onMemberAdded} for each node that it adds to the member table. */
     MemberStateUpdater(SwimState state, PeerLocator locator, Consumer<MemberState> onMemberAdded, long nowNanos) {
@@ -212,11 +213,26 @@ final class MemberStateUpdater {
                         && !isMember.test(update.node())
                         && nowNanos - state.getOrCreatePeer(update.node()).unreachableSinceNanos > retentionNanos,
                 expired::add);
-        for (MemberState member : expired) {
-            state.table.remove(member.node());
-            state.removePeer(member.node());
-            state.emit(new SwimOutput.MemberChanged(Optional.of(member), member.withFinalStatus(Status.REMOVED)));
-        }
+        expired.forEach(this::evict);
+    }
+
+    void ignoreStrangers(Predicate<MemberState> test) {
+        strangerTest = test;
+        List<MemberState> strangers = new ArrayList<>();
+        state.table.forEachMatching(this::isStranger, strangers::add);
+        strangers.forEach(this::evict);
+    }
+
+    boolean isStranger(MemberState update) {
+        return !locator.isClusterMember(update.node()) && strangerTest.test(update);
+    }
+
+    /** Drops a node without a tombstone, which would expel it. */
+    private void evict(MemberState member) {
+        suspicions.cancel(member.node());
+        state.table.remove(member.node());
+        state.removePeer(member.node());
+        state.emit(new SwimOutput.MemberChanged(Optional.of(member), member.withFinalStatus(Status.REMOVED)));
     }
 
     /** Marks {@code node} as removed because a process with a different uid now listens at its address. */
@@ -300,7 +316,7 @@ final class MemberStateUpdater {
     private void addMember(long nowNanos, MemberState update, Origin origin) {
         if (state.table.size() >= MemberTable.MAX_MEMBERS) {
             state.increment(SwimCounter.MEMBERS_REFUSED);
-        } else {
+        } else if (!isStranger(update)) {
             state.table.put(update);
             state.lastChangeNanos = nowNanos;
             onMemberAdded.accept(update);
@@ -323,7 +339,9 @@ final class MemberStateUpdater {
                 && current.status() == Status.SUSPECT) {
             merged = current.aliveAt(current.incarnation());
         }
-        if (!merged.equals(current)
+        if (!merged.metadata().equals(current.metadata()) && isStranger(merged)) {
+            evict(current);
+        } else if (!merged.equals(current)
                 && (state.isEnabled(SwimRule.CONFIRMATIONS) || !differsOnlyInSuspectingNodes(current, merged))) {
             applyTransition(nowNanos, current, merged);
         }

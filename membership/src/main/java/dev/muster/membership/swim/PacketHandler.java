@@ -38,12 +38,25 @@ final class PacketHandler {
             state.increment(SwimCounter.STALE_FACTS);
             updater.echoState(nowNanos, from, tombstone);
         } else if (!from.equals(state.self.node())) {
-            handlePacket(nowNanos, packet);
+            handlePacket(nowNanos, screen(nowNanos, packet));
         }
     }
 
-    private void handlePacket(long nowNanos, Packet packet) {
+    /**
+     * Counts a packet as a sign that this node is connected, unless it is from a stranger. Of a stranger's gossip, keeps
+     * only its own state, which shows that it has taken over its address.
+     */
+    private Packet screen(long nowNanos, Packet packet) {
+        for (MemberState update : packet.gossip()) {
+            if (update.node().equals(packet.from()) && updater.isStranger(update)) {
+                return new Packet(packet.from(), packet.incarnation(), packet.message(), List.of(update));
+            }
+        }
         state.clock.recordPacket(nowNanos);
+        return packet;
+    }
+
+    private void handlePacket(long nowNanos, Packet packet) {
         NodeId from = packet.from();
         applyGossip(nowNanos, packet);
         updater.recordSenderAlive(nowNanos, packet);

@@ -16,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -160,6 +161,16 @@ public final class Swim {
     public List<SwimOutput> setMetadata(long nowNanos, byte[] metadata) {
         detectStall(nowNanos);
         updater.localMember.setMetadata(nowNanos, metadata);
+        return finishInput(nowNanos);
+    }
+
+    /**
+     * Keeps the nodes that match {@code isStranger} out of the member table, except for members of the Pekko cluster.
+     * Their pings are answered, but they are not probed, and their suspicions are ignored.
+     */
+    public List<SwimOutput> ignoreStrangers(long nowNanos, Predicate<MemberState> isStranger) {
+        detectStall(nowNanos);
+        updater.ignoreStrangers(isStranger);
         return finishInput(nowNanos);
     }
 

@@ -22,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -66,7 +67,7 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     }
 
     /** Replaces the local node's metadata. The version is ignored, because the state machine assigns it. */
-    record SetMetadata(Metadata metadata) implements Command {}
+    record SetMetadata(Metadata metadata, Predicate<MemberState> isStranger) implements Command {}
 
     /** Adds a listener and replays the current state to it. Instances are compared by identity. */
     static final class AddListener implements Command {
@@ -147,10 +148,7 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
                 .onMessage(
                         SetContactPoints.class,
                         command -> performOutputs(swim.setContactPoints(nowNanos(), command.contacts())))
-                .onMessage(
-                        SetMetadata.class,
-                        command -> performOutputs(
-                                swim.setMetadata(nowNanos(), command.metadata().bytes())))
+                .onMessage(SetMetadata.class, this::onSetMetadata)
                 .onMessage(AddListener.class, this::addListener)
                 .onMessage(RemoveListener.class, command -> removeListener(command.registration()))
                 .onSignal(PostStop.class, stopped -> onPostStop())
@@ -162,6 +160,11 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
                 .decodeOrDrop(frame, setup.codec()::isFromSameCluster, setup.codec()::decode)
                 .ifPresent(packet -> performOutputs(swim.receive(nowNanos(), packet)));
         return this;
+    }
+
+    private Behavior<Command> onSetMetadata(SetMetadata command) {
+        performOutputs(swim.ignoreStrangers(nowNanos(), command.isStranger()));
+        return performOutputs(swim.setMetadata(nowNanos(), command.metadata().bytes()));
     }
 
     private Behavior<Command> onTick() {

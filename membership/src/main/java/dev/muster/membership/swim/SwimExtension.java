@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
@@ -129,7 +130,12 @@ public final class SwimExtension implements Extension {
      * @throws IllegalArgumentException if it is longer than {@link Metadata#MAX_BYTES} bytes
      */
     public void setMetadata(byte[] metadata) {
-        sendToActor(new SwimActor.SetMetadata(new Metadata(0, metadata)));
+        setMetadata(metadata, node -> false);
+    }
+
+    /** Replaces the metadata, and the test for {@link Swim#ignoreStrangers}, which runs on the SWIM actor's thread. */
+    public void setMetadata(byte[] metadata, Predicate<MemberState> isStranger) {
+        sendToActor(new SwimActor.SetMetadata(new Metadata(0, metadata), isStranger));
     }
 
     /**

@@ -103,6 +103,25 @@ class FormationCodecTest {
         }
     }
 
+    @Test
+    void the_store_follows_the_bytes_that_earlier_versions_read() {
+        AdvertisedState earlier =
+                AdvertisedState.member(3, AdvertisedState.LeaseStatus.VALID).withChecksAddresses(true);
+        AdvertisedState advertisedState = earlier.withStore(Long.MIN_VALUE, true);
+
+        assertThat(AdvertisedState.parse(advertisedState.toBytes())).hasValue(advertisedState);
+        assertThat(advertisedState.toBytes()).startsWith(earlier.toBytes());
+    }
+
+    @Test
+    void an_address_reply_of_an_earlier_version_has_no_member_count() {
+        NodeId node = new NodeId("a", 1, 2);
+        byte[] bytes = CODEC.encode(new FormationCodec.Packet(node, new FormationMessage.AddressReply(3, node, 5)));
+
+        assertThat(CODEC.decode(Arrays.copyOf(bytes, bytes.length - 1)).message())
+                .isEqualTo(new FormationMessage.AddressReply(3, node, 0));
+    }
+
     private static List<FormationMessage> messages() {
         List<FormationMessage> messages = new ArrayList<>();
         messages.add(new FormationMessage.VoteRequest(Long.MIN_VALUE, Integer.MAX_VALUE, 1_000));
@@ -118,7 +137,7 @@ class FormationCodecTest {
         NodeId other = new NodeId("other", 1, 2);
         messages.addAll(List.of(
                 new FormationMessage.AddressQuery(3),
-                new FormationMessage.AddressReply(3, other),
+                new FormationMessage.AddressReply(3, other, 1_000),
                 new FormationMessage.ExitProof(3, other)));
         return messages;
     }

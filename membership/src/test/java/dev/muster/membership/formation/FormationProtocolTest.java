@@ -461,7 +461,7 @@ class FormationProtocolTest {
                 new FormationMessage.Release(1),
                 new FormationMessage.Invite(1),
                 new FormationMessage.AddressQuery(3),
-                new FormationMessage.AddressReply(3, B),
+                new FormationMessage.AddressReply(3, B, 1),
                 new FormationMessage.ExitProof(3, B),
                 new FormationMessage.Confirm(1));
         assertThat(all.stream().map(FormationMessage::getClass).collect(Collectors.toSet()))

@@ -26,6 +26,7 @@ class RecordedClusterTrackerTest {
 
     private final RecordedClusterTracker tracker = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
     private final FormationView view = new FormationView(A, 0);
+    private final StrangerFilter strangers = new StrangerFilter();
     private ClusterRecord stored = ClusterRecord.NONE;
     private VoterEvidence evidence = NO_EVIDENCE;
     private boolean isClusterAlive;
@@ -36,6 +37,32 @@ class RecordedClusterTrackerTest {
         ClusterRecord three = ClusterRecord.NONE.next(7, new TreeSet<>(List.of(A, B, C)), List.of());
 
         assertThat(knowing(three).quorumSize(3)).isEqualTo(2);
+    }
+
+    @Test
+    void one_node_is_enough_after_a_clean_stop_and_stays_enough() {
+        ClusterRecord stopped = ClusterRecord.NONE.next(7, new TreeSet<>(), List.of(B, C));
+
+        assertThat(knowing(stopped).quorumSize(3)).isEqualTo(1);
+        assertThat(knowing(replaced(stopped, A)).quorumSize(3)).isEqualTo(1);
+    }
+
+    @Test
+    void one_node_is_enough_after_the_record_has_expired() {
+        tracker.onRecordReceived(
+                0, ClusterRecord.NONE, new VoterEvidence(new TreeSet<>(), new TreeSet<>(), false, true));
+
+        assertThat(tracker.quorumSize(3)).isEqualTo(1);
+    }
+
+    @Test
+    void a_cluster_that_runs_on_the_original_of_this_store_is_not_replaced() {
+        store(true, B);
+        strangers.updatePeers(new TreeMap<>(Map.of(B, AdvertisedState.member(7))));
+        strangers.report(List.of(B));
+
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+        assertThat(tracker.findBlockingReason(nowNanos)).contains("is a copy");
     }
 
     @Test
@@ -121,7 +148,7 @@ class RecordedClusterTrackerTest {
     @Test
     void an_earlier_release_at_the_same_address_is_replaced_only_without_signs_of_life() {
         store(false, EARLIER_A);
-        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true);
+        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true, false);
         assertThat(becomesReplaceableWithin(120)).isFalse();
 
         evidence = NO_EVIDENCE;
@@ -132,7 +159,7 @@ class RecordedClusterTrackerTest {
     @Test
     void a_restarted_node_of_an_earlier_release_does_not_count_as_life_of_its_former_cluster() {
         store(false, EARLIER_A, new NodeId("b", 1, 9));
-        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true);
+        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true, false);
 
         view.updatePeers(0, new TreeMap<>(Map.of(B, AdvertisedState.withoutCluster(AdvertisedState.Kind.UNFORMED))));
 
@@ -149,7 +176,7 @@ class RecordedClusterTrackerTest {
         for (int second = 0; second < seconds; second++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
             tracker.onRecordReceived(nowNanos, stored, evidence);
-            tracker.updateGoneVoters(nowNanos, view, source);
+            tracker.updateGoneVoters(nowNanos, view, strangers, source);
             if (tracker.isReplaceable(nowNanos)) {
                 return true;
             }

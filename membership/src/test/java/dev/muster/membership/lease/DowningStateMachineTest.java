@@ -24,6 +24,7 @@ import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -410,6 +411,51 @@ class DowningStateMachineTest {
 
         assertThat(downs(node.run(1_000))).isEmpty();
         assertThat(node.isEntitled()).isTrue();
+    }
+
+    @Test
+    void a_node_keeps_running_and_claims_no_one_while_a_quorum_answers_late() {
+        among(node, "{A, B, C}", B);
+        node.voting.clear();
+        node.run(4_000);
+        List<DowningOutput> outputs = new ArrayList<>(node.votes(B, 1, LeaseMessage.Grant.GRANTED));
+        outputs.addAll(node.look("{A, B} | {C}"));
+
+        for (int second = 0; second < 120; second++) {
+            outputs.addAll(node.run(1_000));
+            outputs.addAll(node.votes(B, 1, LeaseMessage.Grant.GRANTED));
+        }
+
+        assertThat(node.isEntitled()).isFalse();
+        assertThat(downs(outputs)).isEmpty();
+        assertThat(only(DowningOutput.Send.class, outputs))
+                .noneMatch(send -> send.message() instanceof LeaseMessage.Renew renewal
+                        && !renewal.claims().isEmpty());
+    }
+
+    @Test
+    void late_votes_do_not_keep_a_node_with_unleased_actors_running() {
+        among(node, "{A, B, C}", B);
+        node.downing.onUnleasedActorsStarted();
+        node.voting.clear();
+        List<DowningOutput> outputs = new ArrayList<>();
+
+        for (int second = 0; second < 19; second++) {
+            outputs.addAll(node.run(1_000));
+            outputs.addAll(node.votes(B, 1, LeaseMessage.Grant.GRANTED));
+        }
+
+        assertThat(downs(outputs)).containsExactly("NO_LEASE A");
+    }
+
+    @Test
+    void a_node_that_has_stalled_waits_two_leases_before_it_downs_an_unreachable_member() {
+        among(node, "{A, B, C}", B);
+        node.sleep(2_000);
+        node.look("{A, B} | {C}");
+
+        assertThat(downs(node.run(5_900))).isEmpty();
+        assertThat(downs(node.run(1_000))).containsExactly("SPLIT C");
     }
 
     @Test

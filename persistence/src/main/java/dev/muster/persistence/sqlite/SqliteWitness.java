@@ -32,6 +32,12 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
             "SELECT revision, cluster_id, voters, removed FROM cluster_record WHERE name = ?";
     private static final String WRITE = "INSERT OR REPLACE INTO cluster_record VALUES (?, ?, ?, ?, ?)";
 
+    /** Leaves a row that reads as {@link ClusterRecord#NONE}. */
+    private static final String EXPIRE =
+            "UPDATE cluster_record SET revision = 0, cluster_id = 0, voters = '', removed = '' WHERE revision > 0";
+
+    private static final String COUNT_EXPIRED = "SELECT count(*) FROM cluster_record WHERE name = ? AND revision = 0";
+
     private final OpenJournalFile store;
     private final String clusterName;
 
@@ -51,7 +57,13 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
         exclusive.setBusyTimeout(0);
         try (Connection connection = SqliteConnections.open(file, exclusive);
                 Statement statement = connection.createStatement()) {
-            statement.execute("DROP TABLE IF EXISTS cluster_record");
+            boolean hasTable;
+            try (ResultSet count = statement.executeQuery(HAS_TABLE)) {
+                hasTable = count.next() && count.getLong(1) > 0;
+            }
+            if (hasTable) {
+                statement.execute(EXPIRE);
+            }
         } catch (SQLException failed) {
             if (!SqliteErrors.isBusy(failed)) {
                 throw failed;
@@ -99,6 +111,11 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
     @Override
     public CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks) {
         return CompletableFuture.completedFuture(record.voters().size() == 1 && !mayShareLocks);
+    }
+
+    @Override
+    public CompletionStage<Boolean> hasRecordExpired() {
+        return store.write(db -> db.queryLong(HAS_TABLE) > 0 && db.queryLong(COUNT_EXPIRED, clusterName) > 0);
     }
 
     private ClusterRecord readRecord(JournalConnection db) throws SQLException {

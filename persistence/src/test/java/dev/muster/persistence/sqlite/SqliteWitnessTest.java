@@ -64,6 +64,9 @@ class SqliteWitnessTest extends WitnessContract {
 
         try (SqliteWitness next = new SqliteWitness(file, "shop")) {
             assertThat(next.read()).succeedsWithin(SOON).isEqualTo(ClusterRecord.NONE);
+            assertThat(next.hasRecordExpired()).succeedsWithin(SOON).isEqualTo(true);
+            assertThat(next.replace(first)).succeedsWithin(SOON).isEqualTo(first);
+            assertThat(next.hasRecordExpired()).succeedsWithin(SOON).isEqualTo(false);
         }
     }
 }

@@ -110,14 +110,22 @@ public final class SettingsReader {
         return StoreSelection.followUrl(configured, normalizeValues(merged));
     }
 
-    /** Returns the defaults, in which failure detection, downing and the join timeout follow {@code muster.profile}. */
+    /**
+     * Returns the defaults, in which the profile follows the discovery method, and failure detection, downing and the
+     * join timeout follow the profile.
+     */
     private Config defaultsFor(Config configured) {
+        String method = SettingParser.trimAndUnquote(
+                configured.withFallback(reference).resolve().getString("muster.discovery.method"));
+        Config base = method.equalsIgnoreCase(NodeSettings.Discovery.Method.STORE.name())
+                ? OwnAddress.markAsDefault(reference)
+                        .withValue("muster.profile", ConfigValueFactory.fromAnyRef("lan", "muster.discovery.method"))
+                : reference;
         String profile = SettingParser.trimAndUnquote(
-                configured.withFallback(reference).resolve().getString("muster.profile"));
+                configured.withFallback(base).resolve().getString("muster.profile"));
         ConfigValue profileValue = ConfigValueFactory.fromAnyRef(profile.toLowerCase(Locale.ROOT), "muster.profile");
-        Config defaults = reference
-                .withValue("muster.swim.profile", profileValue)
-                .withValue("muster.downing.profile", profileValue);
+        Config defaults =
+                base.withValue("muster.swim.profile", profileValue).withValue("muster.downing.profile", profileValue);
         // Under wan, a new node may wait 30 s before it votes, and a failed attempt binds its voters for another 40 s.
         return profile.equalsIgnoreCase(Profile.WAN.name())
                 ? defaults.withValue("muster.join-timeout", ConfigValueFactory.fromAnyRef("180s", "muster.profile"))

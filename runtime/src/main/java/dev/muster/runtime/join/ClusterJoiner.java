@@ -1,6 +1,7 @@
 package dev.muster.runtime.join;
 
 import dev.muster.membership.ClusterFormation;
+import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
@@ -9,6 +10,8 @@ import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
+import dev.muster.membership.formation.SharedStore;
+import dev.muster.membership.formation.StrangerException;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
@@ -22,9 +25,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.MemberStatus;
 
 /**
  * Joins a node to its cluster and waits until the node is up. {@link ClusterFormation} decides which cluster to join or
@@ -34,10 +41,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class ClusterJoiner {
     private static final long POLL_INTERVAL_MILLIS = 50;
 
+    /** No cluster name contains a colon, so this cannot be the record of a cluster. */
+    private static final String STARTING_NODES_SUFFIX = ":starting";
+
+    /** Shorter than the timeout of the shutdown phase. */
+    private static final Duration UP_BEFORE_LEAVING_TIMEOUT = Duration.ofSeconds(3);
+
     private final ActorSystem<?> system;
     private final NodeSettings settings;
     private final JoinHandshake handshake;
-    private final boolean hasJournal;
+    private final String journalId;
     private final boolean onlyCalls;
     private volatile boolean isFinished;
 
@@ -56,8 +69,35 @@ public final class ClusterJoiner {
         this.system = system;
         this.onlyCalls = onlyCalls;
         this.settings = settings;
-        this.hasJournal = !hello.journalIdentity().equals(Hello.JournalIdentity.NONE);
+        this.journalId = hello.journalIdentity().id();
         this.handshake = new JoinHandshake(system.classicSystem(), hello, journalVerifier);
+        CoordinatedShutdown.get(system)
+                .addTask(CoordinatedShutdown.PhaseBeforeClusterShutdown(), "muster-finish-join", this::finishJoin);
+    }
+
+    /**
+     * Keeps a stopping node from leaving while the leader moves it to up, after which the shard coordinator would keep
+     * waiting for it. A node that does not become up downs itself instead.
+     */
+    private CompletionStage<Done> finishJoin() {
+        Cluster cluster = Cluster.get(system);
+        MemberStatus status = cluster.selfMember().status();
+        if (cluster.isTerminated()
+                || !(status.equals(MemberStatus.joining()) || status.equals(MemberStatus.weaklyUp()))) {
+            return CompletableFuture.completedFuture(Done.done());
+        }
+        CompletableFuture<Boolean> becomesUp = new CompletableFuture<>();
+        cluster.registerOnMemberUp(() -> {
+            becomesUp.complete(true);
+        });
+        return NodeThreads.of(system)
+                .completeOnTimeout(becomesUp, false, UP_BEFORE_LEAVING_TIMEOUT)
+                .thenApply(isUp -> {
+                    if (!isUp) {
+                        cluster.down(cluster.selfAddress());
+                    }
+                    return Done.done();
+                });
     }
 
     /**
@@ -70,7 +110,8 @@ public final class ClusterJoiner {
      */
     public void join(NodeId self, CompletionStage<?> up, JoinDeadline deadline) {
         deadline.startIfNotStarted();
-        FormationStatus formation = startFormation(formationSettings(settings, self.contactPoint()));
+        FormationSettings formationSettings = formationSettings(settings, self.contactPoint());
+        FormationStatus formation = startFormation(formationSettings);
         CountDownLatch upAndConfirmed = new CountDownLatch(2);
         up.thenRun(upAndConfirmed::countDown);
         CompletableFuture<?> upOrAborted = up.toCompletableFuture();
@@ -85,9 +126,12 @@ public final class ClusterJoiner {
                 if (upOrAborted.isCompletedExceptionally()) {
                     throw new StartFailure("the join was aborted");
                 }
-                if (upOrAborted.isDone()) {
-                    // Leaving while the leader moves this node to up could stall the cluster's shard coordinator.
-                    UpgradeGuard.requireNoOldMember(system.classicSystem());
+                handshake
+                        .strangers()
+                        .forEach((node, reason) -> formation.strangerLog().warnOnce(node.contactPoint(), reason));
+                if (hasOnlyStrangersAsSeeds(self, formationSettings, formation)) {
+                    throw new StartFailure(
+                            handshake.strangers().values().iterator().next());
                 }
                 if (dissolved.isDone()) {
                     throw new JoinDeadline.ClusterDissolvedException(dissolved.join());
@@ -102,10 +146,13 @@ public final class ClusterJoiner {
                     deadline.allowForChallenge();
                 }
                 if (deadline.isExpired()) {
-                    throw new StartFailure(describeTimeout(withoutSelf(formation.contacts(), self), formation));
+                    throw new StartFailure(
+                            describeTimeout(withoutSelf(formation.contacts(), self), formation) + describeStrangers());
                 }
                 if (pendingHandshakes.toCompletableFuture().isDone()) {
-                    pendingHandshakes = sendHellos(withoutSelf(formation.contacts(), self));
+                    pendingHandshakes = sendHellos(withoutSelf(formation.contacts(), self).stream()
+                            .map(ContactPoint::anyRun)
+                            .toList());
                 }
             }
             UpgradeGuard.requireNoOldMember(system.classicSystem());
@@ -118,6 +165,26 @@ public final class ClusterJoiner {
         }
     }
 
+    /** Returns whether waiting is pointless, because this node can neither find its cluster nor form one. */
+    private boolean hasOnlyStrangersAsSeeds(
+            NodeId self, FormationSettings formationSettings, FormationStatus formation) {
+        if (handshake.strangers().isEmpty() || !(formationSettings.source() instanceof ContactSource.Listed)) {
+            return false;
+        }
+        boolean hasRecord = !journalId.isEmpty()
+                && FormationLauncher.usesClusterRecord((ExtendedActorSystem) system.classicSystem());
+        if (hasRecord && formation.record().isEmpty()) {
+            return false;
+        }
+        ClusterRecord record = formation.record().orElse(ClusterRecord.NONE);
+        SortedSet<ContactPoint> others = new TreeSet<>(formation.contacts());
+        boolean mayFormAlone =
+                others.remove(self.contactPoint()) && (formationSettings.initialNodes() == 1 || record.revision() > 0);
+        record.voters().forEach(voter -> others.add(voter.contactPoint()));
+        handshake.strangers().keySet().forEach(stranger -> others.remove(stranger.contactPoint()));
+        return !mayFormAlone && withoutSelf(others, self).isEmpty();
+    }
+
     /** Returns whether Pekko's join check, which compares more settings than the handshake, has rejected this node. */
     private boolean wasRejectedByCluster() {
         return CoordinatedShutdown.get(system)
@@ -128,49 +195,65 @@ public final class ClusterJoiner {
 
     /** If the nodes share a store, it holds the cluster record and acts as the witness of formation. */
     private FormationStatus startFormation(FormationSettings formation) {
-        Witness witness = null;
-        if (hasJournal) {
+        SharedStore shared = null;
+        if (!journalId.isEmpty()) {
             Witness store = NodeStore.open(system).witness(settings.clusterName());
             RelayedWitness.serve(system.classicSystem(), store);
-            witness = RelayedWitness.asFallbackFor(system.classicSystem(), store);
+            Witness startingNodes = formation.source() instanceof ContactSource.Store && formation.initialNodes() > 1
+                    ? NodeStore.open(system).witness(settings.clusterName() + STARTING_NODES_SUFFIX)
+                    : null;
+            shared = new SharedStore(
+                    RelayedWitness.asFallbackFor(system.classicSystem(), store), journalId, startingNodes);
         } else if (onlyCalls) {
-            witness = new RelayedWitness(system.classicSystem(), false);
+            shared = new SharedStore(new RelayedWitness(system.classicSystem(), false), "", null);
         }
-        return FormationLauncher.start(
-                (ExtendedActorSystem) system.classicSystem(), formation, this::awaitCompatibleMembers, witness);
+        return FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), formation, this::admit, shared);
     }
 
-    private CompletionStage<Void> sendHellos(Collection<ContactPoint> contacts) {
-        return CompletableFuture.allOf(contacts.stream()
-                .map(contact -> handshake.sendHello(contact).toCompletableFuture())
+    private CompletionStage<Void> sendHellos(List<NodeId> nodes) {
+        return forAll(nodes, handshake::sendHello);
+    }
+
+    private static CompletionStage<Void> forAll(List<NodeId> nodes, Function<NodeId, CompletionStage<Void>> request) {
+        return CompletableFuture.allOf(nodes.stream()
+                .map(node -> request.apply(node).toCompletableFuture())
                 .toArray(CompletableFuture[]::new));
     }
 
-    /**
-     * Completes when enough members have responded to the handshake, so that this node may join them. Retries until
-     * then, and fails if a member is incompatible.
-     */
-    private CompletionStage<?> awaitCompatibleMembers(List<NodeId> members) {
-        List<ContactPoint> contacts = members.stream().map(NodeId::contactPoint).toList();
-        CompletableFuture<Void> versionChecks = CompletableFuture.allOf(contacts.stream()
-                .map(contact -> handshake.checkVersion(contact).toCompletableFuture())
-                .toArray(CompletableFuture[]::new));
-        return CompletableFuture.allOf(versionChecks, sendHellos(contacts).toCompletableFuture())
-                .thenCompose(ignored -> {
-                    handshake.incompatibility().ifPresent(failure -> {
-                        throw failure;
-                    });
-                    if (handshake.hasEnoughResponsesFrom(contacts)) {
-                        return CompletableFuture.completedFuture(null);
-                    }
-                    return isFinished
-                            ? CompletableFuture.failedFuture(
-                                    new IllegalStateException("no member responded to the join handshake"))
-                            : CompletableFuture.supplyAsync(
-                                            () -> members,
-                                            NodeThreads.of(system).delayed(Duration.ofMillis(POLL_INTERVAL_MILLIS)))
-                                    .thenCompose(this::awaitCompatibleMembers);
-                });
+    /** Completes when this node may join through the members, and fails if one is a stranger or is incompatible. */
+    private CompletionStage<?> admit(List<NodeId> members) {
+        // In this order, because the version of a stranger does not matter.
+        return awaitResponses(members)
+                .thenCompose(unused -> forAll(members, handshake::checkVersion))
+                .thenRun(() -> requireCompatible(members));
+    }
+
+    /** Repeats the handshake until enough members have responded. */
+    private CompletionStage<Void> awaitResponses(List<NodeId> members) {
+        return sendHellos(members).thenCompose(unused -> {
+            requireCompatible(members);
+            if (handshake.hasEnoughResponsesFrom(members)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return isFinished
+                    ? CompletableFuture.failedFuture(
+                            new IllegalStateException("no member responded to the join handshake"))
+                    : CompletableFuture.supplyAsync(
+                                    () -> members,
+                                    NodeThreads.of(system).delayed(Duration.ofMillis(POLL_INTERVAL_MILLIS)))
+                            .thenCompose(this::awaitResponses);
+        });
+    }
+
+    private void requireCompatible(List<NodeId> members) {
+        List<NodeId> strangers =
+                members.stream().filter(handshake.strangers()::containsKey).toList();
+        if (!strangers.isEmpty()) {
+            throw new StrangerException(strangers);
+        }
+        handshake.incompatibility().ifPresent(failure -> {
+            throw failure;
+        });
     }
 
     public static FormationSettings formationSettings(NodeSettings settings, ContactPoint self) {
@@ -181,6 +264,7 @@ public final class ClusterJoiner {
                 new ContactSource.Dns(
                         discovery.dnsName(), discovery.dnsPort() == 0 ? self.port() : discovery.dnsPort());
             case FILE -> new ContactSource.File(discovery.file());
+            case STORE -> new ContactSource.Store();
         };
         int initialNodes = discovery.initialNodes() == 0
                 ? FormationSettings.defaultInitialNodes(source)
@@ -218,7 +302,7 @@ public final class ClusterJoiner {
             return "this node could not form a cluster" + within + state
                     + (state.isEmpty() ? "; the machine may be overloaded: raise muster.join-timeout" : "");
         }
-        if (!handshake.hasAnyResponse()) {
+        if (!handshake.hasAnyResponse() && handshake.strangers().isEmpty()) {
             return "no seed of " + formatAddresses(others) + " answered" + within
                     + "; either no node is running there, or it cannot read its journal (see its /ready), or "
                     + "it does not accept this node's TLS certificate: start the first seed, or correct muster.seeds"
@@ -227,6 +311,13 @@ public final class ClusterJoiner {
         return "the cluster at " + formatAddresses(others) + " did not accept this node" + within + state
                 + "; an unreachable member, or a contact point that is not running, is blocking the join: "
                 + "check /ready and the logs of the other nodes, or raise muster.join-timeout";
+    }
+
+    private String describeStrangers() {
+        return handshake.strangers().values().stream()
+                .findFirst()
+                .map(reason -> "; it has ignored another cluster: " + reason)
+                .orElse("");
     }
 
     private static String formatAddresses(Collection<ContactPoint> contacts) {

@@ -38,6 +38,13 @@ record FallbackWitness(Witness own, RelayedWitness relayed, NodeThreads threads)
                 : CompletableFuture.completedFuture(false);
     }
 
+    @Override
+    public CompletionStage<Boolean> hasRecordExpired() {
+        return own instanceof ActivityWitness observer
+                ? observer.hasRecordExpired()
+                : CompletableFuture.completedFuture(false);
+    }
+
     private CompletionStage<ClusterRecord> call(Function<Witness, CompletionStage<ClusterRecord>> request) {
         CompletableFuture<ClusterRecord> direct = request.apply(own).toCompletableFuture();
         CompletableFuture<ClusterRecord> result = threads.orTimeout(direct.copy(), FALLBACK_DELAY)

@@ -17,27 +17,16 @@ final class JoinCompatibility {
      */
     static Optional<String> findIncompatibility(
             String seed, Hello.Response local, Hello.Response remote, String journalRemedy) {
+        return findOtherCluster(seed, local, remote, journalRemedy).or(() -> findConflict(seed, local, remote));
+    }
+
+    /** Returns why the remote node belongs to another cluster, which is so if its name or its store differs. */
+    static Optional<String> findOtherCluster(
+            String seed, Hello.Response local, Hello.Response remote, String journalRemedy) {
         if (!local.clusterName().equals(remote.clusterName())) {
             return Optional.of("seed " + seed + " belongs to the cluster '" + remote.clusterName()
                     + "', but this node belongs to '" + local.clusterName()
                     + "'; correct the cluster name, or use seeds of this node's own cluster");
-        }
-        Optional<String> protocolConflict =
-                findProtocolConflict(seed, local.protocolSummary(), remote.protocolSummary());
-        if (protocolConflict.isPresent()) {
-            return protocolConflict;
-        }
-        if (local.shards() != remote.shards()) {
-            return Optional.of("seed " + seed + " has " + remote.shards() + " shards, but this node has "
-                    + local.shards() + "; set muster.shards to the same number on all nodes");
-        }
-        Optional<String> differingKey = local.settings().firstDifferingKey(remote.settings());
-        if (differingKey.isPresent()) {
-            return differingKey.map(key -> "seed " + seed + " has " + key + " = "
-                    + remote.settings().values().get(key) + ", but this node has "
-                    + local.settings().values().get(key) + "; set "
-                    + (key.equals(PROFILE_KEY) ? "muster.profile, from which it is derived," : "it")
-                    + " to the same value on all nodes, because it determines which side of a partition survives");
         }
         boolean isSameRelease =
                 local.protocolSummary().hash().equals(remote.protocolSummary().hash());
@@ -54,6 +43,27 @@ final class JoinCompatibility {
                     + local.journalIdentity().location()
                     + ", and one of them is a copy of the other, so an entity that moves would lose "
                     + "acknowledged writes; " + journalRemedy);
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<String> findConflict(String seed, Hello.Response local, Hello.Response remote) {
+        Optional<String> protocolConflict =
+                findProtocolConflict(seed, local.protocolSummary(), remote.protocolSummary());
+        if (protocolConflict.isPresent()) {
+            return protocolConflict;
+        }
+        if (local.shards() != remote.shards()) {
+            return Optional.of("seed " + seed + " has " + remote.shards() + " shards, but this node has "
+                    + local.shards() + "; set muster.shards to the same number on all nodes");
+        }
+        Optional<String> differingKey = local.settings().firstDifferingKey(remote.settings());
+        if (differingKey.isPresent()) {
+            return differingKey.map(key -> "seed " + seed + " has " + key + " = "
+                    + remote.settings().values().get(key) + ", but this node has "
+                    + local.settings().values().get(key) + "; set "
+                    + (key.equals(PROFILE_KEY) ? "muster.profile, from which it is derived," : "it")
+                    + " to the same value on all nodes, because it determines which side of a partition survives");
         }
         return Optional.empty();
     }

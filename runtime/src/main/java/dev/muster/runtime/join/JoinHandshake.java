@@ -1,17 +1,20 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.ContactPoint;
+import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
@@ -24,8 +27,9 @@ import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges {@link Hello} messages with other nodes before a join, to check that they are compatible. The first
- * incompatible node fails the start with the exact reason. {@link JoinCheck} enforces the same rules during Pekko's
+ * Exchanges {@link Hello} messages with other nodes before a join, to check that they are compatible. A node of another
+ * cluster is a <i>stranger</i>, and is ignored. The first incompatible node of this cluster fails the start with the
+ * exact reason. {@link JoinCheck} enforces the same rules during Pekko's
  * join, for a node that skips this handshake. Thread safe.
  */
 final class JoinHandshake {
@@ -39,8 +43,9 @@ final class JoinHandshake {
     private final Hello.Response localResponse;
     private final SharedJournalVerifier journalVerifier;
     private final Hello.Request request;
-    private final Set<ContactPoint> responded = new ConcurrentSkipListSet<>();
-    private final Set<ContactPoint> unverified = new ConcurrentSkipListSet<>();
+    private final Set<NodeId> responded = new ConcurrentSkipListSet<>();
+    private final Set<NodeId> unverified = new ConcurrentSkipListSet<>();
+    private final SortedMap<NodeId, String> strangers = new ConcurrentSkipListMap<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
 
@@ -54,13 +59,13 @@ final class JoinHandshake {
     }
 
     /**
-     * Sends a request to a contact point, unless it has already responded.
+     * Sends a request to a node, unless it has already responded. The uid of a contact point is {@link NodeId#ANY_RUN}.
      *
      * @return a stage that always completes normally: after the response, or when it is time to send the request again.
      *     A response that arrives later still counts.
      */
-    CompletionStage<Void> sendHello(ContactPoint contact) {
-        if (responded.contains(contact)) {
+    CompletionStage<Void> sendHello(NodeId contact) {
+        if (responded.contains(contact) || strangers.containsKey(contact)) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<@Nullable Void> answered = Patterns.ask(
@@ -76,36 +81,39 @@ final class JoinHandshake {
         return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
     }
 
-    /**
-     * Checks that a member is not too old to be joined.
+    /** Checks that a member is not too old to be joined.
      *
-     * @return a stage like that of {@link #sendHello}
+     * @return a stage that always completes normally
      */
-    CompletionStage<Void> checkVersion(ContactPoint member) {
-        CompletableFuture<@Nullable Void> checked = UpgradeGuard.isTooOld(system, addressOf(member))
-                .thenAccept(isTooOld -> {
-                    if (isTooOld) {
-                        incompatibility.complete(new StartFailure(UpgradeGuard.describeTooOld("member " + member)));
-                    }
-                })
-                .toCompletableFuture()
-                .copy();
-        return NodeThreads.of(system).completeOnTimeout(checked, null, RESEND_INTERVAL);
+    CompletionStage<Void> checkVersion(NodeId member) {
+        return UpgradeGuard.isTooOld(system, addressOf(member)).thenAccept(isTooOld -> {
+            if (isTooOld) {
+                incompatibility.complete(
+                        new StartFailure(UpgradeGuard.describeTooOld("member " + member.contactPoint())));
+            }
+        });
     }
 
-    private Address addressOf(ContactPoint contact) {
+    private Address addressOf(NodeId contact) {
         Address self = ((ExtendedActorSystem) system).provider().getDefaultAddress();
         return new Address(self.protocol(), self.system(), contact.host(), contact.port());
     }
 
-    private void onResponse(ContactPoint contact, @Nullable Object response) {
+    private void onResponse(NodeId contact, @Nullable Object response) {
+        String address = contact.contactPoint().toString();
         if (response instanceof Hello.Response remote) {
+            Optional<String> otherCluster =
+                    JoinCompatibility.findOtherCluster(address, localResponse, remote, journalVerifier.remedy());
+            if (otherCluster.isPresent()) {
+                strangers.put(contact, otherCluster.get());
+                return;
+            }
             if (!remote.protocolSummary()
                     .hash()
                     .equals(localResponse.protocolSummary().hash())) {
                 hasSeenOtherRelease = true;
             }
-            JoinCompatibility.findIncompatibility(contact.toString(), localResponse, remote, journalVerifier.remedy())
+            JoinCompatibility.findIncompatibility(address, localResponse, remote, journalVerifier.remedy())
                     .ifPresent(message -> incompatibility.complete(new StartFailure(message)));
             if (remote.markerStatus() != Hello.MarkerStatus.UNCLEAR) {
                 // only after the check, so that a thread that sees the response also sees its result
@@ -115,10 +123,10 @@ final class JoinHandshake {
                         .warn(
                                 "Cannot join through [{}] while it fails to verify that both nodes use the same store. "
                                         + "Restore its access to the store, or stop it.",
-                                contact);
+                                address);
             }
         } else if (response instanceof Hello.Unreadable unreadable) {
-            incompatibility.complete(new StartFailure(describeUnreadableResponse(contact.toString(), unreadable)));
+            strangers.put(contact, describeUnreadableResponse(address, unreadable));
         }
     }
 
@@ -127,7 +135,12 @@ final class JoinHandshake {
         return Optional.ofNullable(incompatibility.getNow(null));
     }
 
-    /** Returns whether any node has sent a conclusive response. */
+    /** Returns a live view of the strangers that have responded, each with what gives it away. */
+    SortedMap<NodeId, String> strangers() {
+        return Collections.unmodifiableSortedMap(strangers);
+    }
+
+    /** Returns whether any node of this cluster has sent a conclusive response. */
     boolean hasAnyResponse() {
         return !responded.isEmpty();
     }
@@ -136,7 +149,7 @@ final class JoinHandshake {
      * Returns whether enough of the members have responded. One is normally enough. During a rolling release all must
      * respond, because this node may be compatible with one release and not with another.
      */
-    boolean hasEnoughResponsesFrom(Collection<ContactPoint> members) {
+    boolean hasEnoughResponsesFrom(Collection<NodeId> members) {
         return hasSeenOtherRelease
                 ? responded.containsAll(members)
                 : members.stream().anyMatch(responded::contains);

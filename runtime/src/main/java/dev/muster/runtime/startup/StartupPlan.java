@@ -14,6 +14,7 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.NodeConfig;
+import dev.muster.runtime.config.OwnAddress;
 import dev.muster.runtime.config.PersistencePluginCheck;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.config.StoreSelection;
@@ -87,11 +88,17 @@ public record StartupPlan(
         try {
             ReferenceConfCheck.requireAllModules();
             Config application = loadApplicationConfig();
-            Config merged = StoreSelection.keepExistingStore(
+            Config configured = StoreSelection.keepExistingStore(
                     SettingsReader.fromClassPath()
                             .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv()),
                     LOG::warn);
+            Config merged = OwnAddress.detect(configured, tls != null, LOG::warn);
             NodeSettings settings = SettingsReader.read(merged, tls);
+            if (types.onlyCalls() && discoversByStore(settings)) {
+                throw new IllegalArgumentException(
+                        "muster.discovery.method must not be store on a node that only calls "
+                                + "entities, because it does not use the store; set muster.seeds, or use the method dns or file");
+            }
             ProtocolTable protocol = ProtocolTable.of(types.all());
             Config config = NodeConfig.withTypes(
                     NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)),
@@ -186,8 +193,14 @@ public record StartupPlan(
         return !config.getStringList(NodeConfig.DURABLE_KEYS).isEmpty();
     }
 
+    private static boolean discoversByStore(NodeSettings settings) {
+        return settings.network().discovery().method() == NodeSettings.Discovery.Method.STORE;
+    }
+
     boolean needsJournal() {
-        return hasDurableKeys() || types.inRelease().stream().anyMatch(StartupPlan::usesJournal);
+        return hasDurableKeys()
+                || discoversByStore(settings)
+                || types.inRelease().stream().anyMatch(StartupPlan::usesJournal);
     }
 
     /** Returns the names of the hosted entity types that need the store. */

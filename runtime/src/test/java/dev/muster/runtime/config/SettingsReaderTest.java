@@ -181,7 +181,7 @@ class SettingsReaderTest {
                 "muster.seeds = [\"a:0\"] | muster.seeds must be host:port with a port between 1 and 65535, was 'a:0'",
                 "muster.initial-nodes = -1 | muster.initial-nodes must be between 0 and 1000, was -1",
                 "muster.initial-nodes = 2 | muster.initial-nodes must be at most the number of muster.seeds, 1, was 2",
-                "muster.discovery.method = radio | muster.discovery.method must be seeds, dns or file, was radio",
+                "muster.discovery.method = radio | muster.discovery.method must be seeds, dns, file or store, was radio",
                 "muster.discovery.method = dns | muster.discovery.dns-name must be set for muster.discovery.method dns,"
                         + " was ''",
                 "muster.discovery.method = file | muster.discovery.file must be set for muster.discovery.method file,"

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.NodeId;
 import dev.muster.persistence.provider.ServedStore;
 import java.util.List;
 import java.util.TreeMap;
@@ -35,7 +36,7 @@ class JoinHandshakeTest {
     private final AtomicInteger lookups = new AtomicInteger();
     private ActorSystem system;
     private JoinHandshake handshake;
-    private ContactPoint self;
+    private NodeId self;
 
     private final class SlowStore implements ServedStore {
         @Override
@@ -62,7 +63,7 @@ class JoinHandshakeTest {
                 pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
                 """).withFallback(ConfigFactory.load()));
         Address address = ((ExtendedActorSystem) system).provider().getDefaultAddress();
-        self = new ContactPoint("127.0.0.1", address.getPort().orElseThrow());
+        self = new ContactPoint("127.0.0.1", address.getPort().orElseThrow()).anyRun();
         handshake = new JoinHandshake(system, HELLO, new SharedJournalVerifier(new SlowStore(), "share the store"));
     }
 

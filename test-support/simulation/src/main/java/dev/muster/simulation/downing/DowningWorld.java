@@ -50,6 +50,13 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     private final int[] startCounts;
     private boolean areAddressFaultsActive;
 
+    /** The addresses at which the supervisor starts no node, as a bit mask. */
+    long closedAddresses;
+
+    /** Checks why nodes stop, in the runs that know whether a node deserves to. */
+    @Nullable
+    ExitChecker exitChecker;
+
     /** Creates a formed cluster that uses the cheap {@link TimeoutDetector} for failure detection. */
     DowningWorld(long seed, DowningRunPlan plan, Set<DowningRule> disabledRules) {
         this(
@@ -82,7 +89,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         this(seed, plan, disabledRules, detectorFactory, null);
     }
 
-    private DowningWorld(
+    DowningWorld(
             long seed,
             DowningRunPlan plan,
             Set<DowningRule> disabledRules,
@@ -148,9 +155,16 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
 
     void startNodeIfAddressFree(int address) {
         boolean mayRun = address < plan.addressCount() || areAddressFaultsActive;
-        if (mayRun && nodes[address] == null && startCounts[address] * nodeTable.addressCount < nodeTable.nodeCount) {
+        if (mayRun
+                && nodes[address] == null
+                && hasStartsLeft(address)
+                && !BitMasks.contains(closedAddresses, address)) {
             start(address);
         }
+    }
+
+    boolean hasStartsLeft(int address) {
+        return startCounts[address] * nodeTable.addressCount < nodeTable.nodeCount;
     }
 
     /** Starts a node at every address that has none. */
@@ -347,7 +361,7 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
      * Returns whether every running node holds a lease and sees exactly the running nodes as up, and every shard is
      * served.
      */
-    private boolean isRecovered() {
+    boolean isRecovered() {
         List<SimulatedDowningNode> running = runningNodes();
         long all = 0;
         long served = 0;
@@ -403,6 +417,9 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
                     case SPLIT -> "downed";
                     case LOST, REMOVED, NO_LEASE -> "lost";
                 });
+        if (exitChecker != null) {
+            exitChecker.checkDecision(decider, decision);
+        }
         List<NodeId> ordered = List.copyOf(new TreeSet<>(decision.victims()));
         if (!decision.isOwnEnd() && !decision.victims().equals(ordered)) {
             throw new DowningViolationException("node " + decider.nodeIndex + " lists the victims as "

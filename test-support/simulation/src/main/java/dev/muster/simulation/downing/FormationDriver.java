@@ -4,6 +4,7 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.AdvertisedState;
+import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationCodec;
 import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.formation.FormationOutput;
@@ -18,13 +19,15 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the production formation protocol for one simulated node. Periodic broadcasts stand in for SWIM, which spreads
- * the nodes' advertised states in production.
+ * Runs the production formation protocol for one simulated node. SWIM spreads the nodes' advertised states. In runs
+ * with a cheaper failure detector, periodic broadcasts stand in for it.
  */
 final class FormationDriver implements FormationOutput.Handler {
-    private static final FormationCodec CODEC = new FormationCodec("simulation");
+    static final FormationCodec CODEC = new FormationCodec("simulation");
+    static final long STORE_ID = 1;
     private static final int MEAN_TICKS_PER_DNS_ANSWER = 60;
     private static final long BASE_EPOCH_SECONDS = 1_700_000_000;
     private static final long PEER_TIMEOUT_NANOS = 1_300 * DowningWorld.MILLISECOND;
@@ -35,6 +38,7 @@ final class FormationDriver implements FormationOutput.Handler {
     private final SimulatedDowningNode node;
     private final FormationSetup formationSetup;
     private final FormationProtocol protocol;
+    private final @Nullable SwimDetector swim;
     private final SplittableRandom dnsRandom;
     private final SortedMap<NodeId, LastAdvertisement> peers = new TreeMap<>();
     private SortedMap<NodeId, AdvertisedState> reportedPeers = new TreeMap<>();
@@ -42,9 +46,13 @@ final class FormationDriver implements FormationOutput.Handler {
     private byte[] advertisedState = new byte[0];
     private List<NodeId> joinNodes = List.of();
     private SortedSet<ContactPoint> dnsAnswer;
+    private SortedSet<ContactPoint> searchedAddresses = new TreeSet<>();
+    private boolean hadLease = true;
     private ClusterRecord lastRecord = ClusterRecord.NONE;
 
-    FormationDriver(DowningWorld world, SimulatedDowningNode node, FormationSetup formationSetup) {
+    FormationDriver(
+            DowningWorld world, SimulatedDowningNode node, FormationSetup formationSetup, @Nullable SwimDetector swim) {
+        this.swim = swim;
         this.world = world;
         this.node = node;
         this.formationSetup = formationSetup;
@@ -57,7 +65,8 @@ final class FormationDriver implements FormationOutput.Handler {
                         world.network.newRandomStream("entry " + node.nodeIndex));
         this.dnsRandom = world.network.newRandomStream("dns " + node.nodeIndex);
         this.dnsAnswer = formationSetup.contacts();
-        protocol.enablePredecessorCheck();
+        protocol.enableAdmissionCheck(true);
+        protocol.setStoreId(formationSetup.hasStore() ? STORE_ID : 0);
     }
 
     /**
@@ -65,16 +74,23 @@ final class FormationDriver implements FormationOutput.Handler {
      * protocol, broadcasts this node's state, and retries any pending join.
      */
     void tick() {
-        if (!world.isDnsWrong()) {
+        if (formationSetup.settings().source() instanceof ContactSource.Store) {
+            dnsAnswer =
+                    new TreeSet<>(List.of(world.nodeTable.nodeId(node.nodeIndex).contactPoint()));
+        } else if (!world.isDnsWrong()) {
             dnsAnswer = formationSetup.contacts();
         } else if (dnsRandom.nextInt(MEAN_TICKS_PER_DNS_ANSWER) == 0) {
             dnsAnswer = AddressFaults.drawWrongAnswer(formationSetup.contacts(), dnsRandom);
         }
         execute(protocol.onContactsDiscovered(node.localClockNanos(), dnsAnswer));
-        for (int address = 0; address < world.nodeTable.addressCount; address++) {
-            send(address, new SimulatedFrame.Advertisement(node.nodeIndex, ByteBuffer.wrap(advertisedState)));
+        if (swim == null) {
+            broadcastState();
+        } else {
+            searchThrough(swim);
         }
-        reportPeerChanges();
+        if (node.hasClusterRecord()) {
+            protocol.onClusterRecorded();
+        }
         SortedSet<NodeId> current = new TreeSet<>();
         BitMasks.forEach(
                 node.daemon.isMember() ? node.daemon.gossip().members() : 0,
@@ -83,20 +99,40 @@ final class FormationDriver implements FormationOutput.Handler {
             members = current;
             execute(protocol.onMembersChanged(node.localClockNanos(), current));
         }
-        execute(protocol.onLeaseStatus(node.localClockNanos(), node.hasLease()));
+        if (swim == null || node.hasLease() != hadLease) {
+            hadLease = node.hasLease();
+            execute(protocol.onLeaseStatus(node.localClockNanos(), hadLease));
+        }
         if (!node.daemon.isMember()) {
             joinNodes.forEach(member -> node.sendJoinRequest(world.nodeTable.indexOf(member)));
         }
     }
 
-    private void reportPeerChanges() {
+    private void searchThrough(SwimDetector detector) {
+        SortedSet<ContactPoint> addresses = new TreeSet<>(dnsAnswer);
+        lastRecord.voters().forEach(voter -> addresses.add(voter.contactPoint()));
+        if (!addresses.equals(searchedAddresses)) {
+            searchedAddresses = addresses;
+            detector.setContactPoints(addresses);
+        }
+        reportPeers(detector.livePeers());
+    }
+
+    private void broadcastState() {
+        for (int address = 0; address < world.nodeTable.addressCount; address++) {
+            send(address, new SimulatedFrame.Advertisement(node.nodeIndex, ByteBuffer.wrap(advertisedState)));
+        }
         long nowNanos = node.localClockNanos();
         peers.values().removeIf(advertisement -> nowNanos - advertisement.atNanos() > PEER_TIMEOUT_NANOS);
         SortedMap<NodeId, AdvertisedState> peerStates = new TreeMap<>();
         peers.forEach((other, advertisement) -> peerStates.put(other, advertisement.advertisedState()));
+        reportPeers(peerStates);
+    }
+
+    private void reportPeers(SortedMap<NodeId, AdvertisedState> peerStates) {
         if (!peerStates.equals(reportedPeers)) {
-            reportedPeers = peerStates;
-            execute(protocol.onPeersChanged(nowNanos, peerStates));
+            reportedPeers = new TreeMap<>(peerStates);
+            execute(protocol.onPeersChanged(node.localClockNanos(), reportedPeers));
         }
     }
 
@@ -130,9 +166,12 @@ final class FormationDriver implements FormationOutput.Handler {
     @Override
     public void send(FormationOutput.Send output) {
         byte[] bytes = CODEC.encode(new Packet(world.nodeTable.nodeId(node.nodeIndex), output.message()));
-        send(
-                world.nodeTable.addressOf(world.nodeTable.indexOf(output.to())),
-                new SimulatedFrame.FormationPacket(ByteBuffer.wrap(bytes)));
+        SimulatedFrame frame = new SimulatedFrame.FormationPacket(ByteBuffer.wrap(bytes));
+        if (SimulatedStranger.isStranger(output.to())) {
+            world.network.send(node.name, output.to().host(), frame);
+        } else {
+            send(world.nodeTable.addressOf(world.nodeTable.indexOf(output.to())), frame);
+        }
     }
 
     @Override
@@ -142,6 +181,14 @@ final class FormationDriver implements FormationOutput.Handler {
 
     @Override
     public void joinCluster(FormationOutput.Join output) {
+        if (SimulatedStranger.isStranger(output.members().get(0))) {
+            // The join handshake finds another store.
+            world.network.scheduleTimer(
+                    node.name,
+                    DowningWorld.MILLISECOND,
+                    () -> execute(protocol.onStrangersFound(node.localClockNanos(), output.members())));
+            return;
+        }
         joinNodes = output.members();
         node.onJoinAllowed();
     }
@@ -149,6 +196,9 @@ final class FormationDriver implements FormationOutput.Handler {
     @Override
     public void advertise(FormationOutput.Advertise output) {
         advertisedState = output.advertisedState().toBytes();
+        if (swim != null) {
+            swim.advertise(output.advertisedState());
+        }
         if (output.advertisedState().clusterId() != 0) {
             node.onClusterAssigned(output.advertisedState().clusterId(), lastRecord);
         }
@@ -156,6 +206,9 @@ final class FormationDriver implements FormationOutput.Handler {
 
     @Override
     public void dissolve(FormationOutput.Dissolve output) {
+        if (world.exitChecker != null) {
+            world.exitChecker.checkExit(node, output.reason());
+        }
         node.shutDownAfterExpulsion();
     }
 

@@ -25,6 +25,10 @@ final class OwnershipChecker {
         BitMasks.forEach(nodes, node -> world.findRunningNode(node).ifPresent(this::check));
     }
 
+    boolean isFencedOrRemoved(int nodeIndex) {
+        return BitMasks.contains(fencedNodes | removedNodes, nodeIndex);
+    }
+
     /** Checks that {@code node}, if it has a lease, is neither fenced nor removed and is the only owner of its work. */
     void check(SimulatedDowningNode node) {
         if (!node.hasLease()) {

@@ -62,8 +62,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         this.lastReceivedSequences = new long[world.nodeTable.nodeCount];
         this.reportedGossip = daemon.gossip();
         this.unfencedLeaseExpiryNanos = localClockNanos();
-        this.formationDriver =
-                world.formationSetup == null ? null : new FormationDriver(world, this, world.formationSetup);
+        this.formationDriver = world.formationSetup == null
+                ? null
+                : new FormationDriver(
+                        world, this, world.formationSetup, detector instanceof SwimDetector swim ? swim : null);
     }
 
     /** Returns the time on this node's clock, which drifts relative to the other nodes. */
@@ -95,6 +97,14 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     boolean mayHoldLocks() {
         return !isTerminated && downing.mayHoldLocks(localClockNanos());
+    }
+
+    boolean hasClusterRecord() {
+        return downing.hasClusterRecord();
+    }
+
+    boolean hasAskedToLeave() {
+        return hasAskedToLeave;
     }
 
     long hostedShardsMask() {

@@ -53,6 +53,10 @@ final class SimulatedRecordStore {
         outages.add(new StoreOutage(fromNanos, untilNanos, addresses));
     }
 
+    ClusterRecord record() {
+        return currentRecord;
+    }
+
     /** Stops delaying requests and losing replies. */
     void makeReliable() {
         isReliable = true;

@@ -1,7 +1,10 @@
 package dev.muster.simulation.downing;
 
+import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.AdvertisedState;
 import dev.muster.membership.swim.Isolation;
+import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.PacketCodec;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.Swim;
@@ -12,6 +15,7 @@ import dev.muster.simulation.VirtualTimer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * each member monitors the next members in the ring.
  */
 final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler {
-    private static final PacketCodec CODEC = new PacketCodec("simulation");
+    static final PacketCodec CODEC = new PacketCodec("simulation");
     private static final int MONITORED_MEMBERS = 9;
     private static final long UNSEEN = Long.MIN_VALUE;
 
@@ -31,6 +35,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
     private final Swim swim;
     private final HeartbeatMonitor monitor;
     private final SortedMap<NodeId, Status> statuses = new TreeMap<>();
+    private final SortedMap<NodeId, AdvertisedState> livePeers = new TreeMap<>();
     private final long[] firstHeartbeatSentNanos;
     private long knownMembers;
     private long unreachableMembers;
@@ -69,7 +74,8 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
     public void receive(SimulatedFrame frame) {
         if (frame instanceof SimulatedFrame.SwimPacket swimPacket) {
             Packet packet = CODEC.decode(swimPacket.bytes().array());
-            if (!node.daemon.gossip().isRemoved(world.nodeTable.indexOf(packet.from()))) {
+            if (SimulatedStranger.isStranger(packet.from())
+                    || !node.daemon.gossip().isRemoved(world.nodeTable.indexOf(packet.from()))) {
                 executeAndScheduleNextTick(swim.receive(node.localClockNanos(), packet));
             }
         } else if (frame instanceof SimulatedFrame.Heartbeat heartbeat && heartbeat.to() == node.nodeIndex) {
@@ -79,6 +85,26 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
                 sendHeartbeat(heartbeat.from(), true);
             }
         }
+    }
+
+    void setContactPoints(Collection<ContactPoint> contacts) {
+        executeAndScheduleNextTick(swim.setContactPoints(node.localClockNanos(), contacts));
+    }
+
+    void advertise(AdvertisedState state) {
+        executeAndScheduleNextTick(swim.ignoreStrangers(node.localClockNanos(), peer -> isStranger(state, peer)));
+        executeAndScheduleNextTick(swim.setMetadata(node.localClockNanos(), state.toBytes()));
+    }
+
+    static boolean isStranger(AdvertisedState own, MemberState peer) {
+        return AdvertisedState.parse(peer.metadata().bytes())
+                .filter(own::isStranger)
+                .isPresent();
+    }
+
+    /** Returns the alive and suspect nodes that run formation, or none while this node is isolated. */
+    SortedMap<NodeId, AdvertisedState> livePeers() {
+        return isolation == Isolation.ISOLATED ? new TreeMap<>() : livePeers;
     }
 
     private void executeAndScheduleNextTick(List<SwimOutput> outputs) {
@@ -104,6 +130,10 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
         Status status = output.after().status();
         if (status.isFinal() ? statuses.remove(subject) != null : statuses.put(subject, status) != status) {
             version++;
+        }
+        livePeers.remove(subject);
+        if (status == Status.ALIVE || status == Status.SUSPECT) {
+            AdvertisedState.parse(output.after().metadata().bytes()).ifPresent(state -> livePeers.put(subject, state));
         }
         monitor.onMemberChanged(swim, output);
     }

@@ -30,9 +30,11 @@ enum Experiment {
      * Simulates clusters from the start of their first node, with and without a shared database, and checks that
      * exactly one cluster remains.
      */
-    CLUSTER;
+    CLUSTER,
+    /** Combines faults that must not stop a cluster, and checks that it serves again in time. */
+    STABILITY;
 
-    private static final Set<Experiment> DOWNING_EXPERIMENTS = EnumSet.of(SICK, EXPLORE, CLUSTER);
+    private static final Set<Experiment> DOWNING_EXPERIMENTS = EnumSet.of(SICK, EXPLORE, CLUSTER, STABILITY);
 
     /**
      * Returns the experiment with the given name. Throws if there is none for {@code subject}, which is the simulation
@@ -65,6 +67,7 @@ enum Experiment {
             case SICK -> SickNodeExperiment::run;
             case EXPLORE -> ExplorationExperiment::run;
             case CLUSTER -> ClusterExperiment::run;
+            case STABILITY -> StabilityExperiment::run;
         };
         return experiment.apply(options);
     }

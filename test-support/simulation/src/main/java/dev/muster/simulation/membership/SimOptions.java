@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 final class SimOptions {
     static final String USAGE = """
             usage: muster sim membership|formation [--nodes N] [--seeds N] [--seed FIRST] [--minutes M] [--plan FILE]
-                   muster sim downing [--seeds N] [--seed FIRST] [--experiment sick|explore|cluster]
+                   muster sim downing [--seeds N] [--seed FIRST] [--experiment sick|explore|cluster|stability]
                    muster sim membership --experiment lifeguard|scale|oneway|churn|heal|formation [--seeds REPETITIONS] [--nodes N]
             """;
 

@@ -121,6 +121,8 @@ class DowningSimulationTest {
                 "ALLOCATIONS_SURVIVE",
                 "ANSWER_CHALLENGES",
                 "CONFIRM_RECORD",
+                "LATE_VOTES_COUNT",
+                "LATE_NODES_WAIT",
                 "ASK_THE_REST",
                 "SMALL_CLUSTERS_ASK_ALL"
             })

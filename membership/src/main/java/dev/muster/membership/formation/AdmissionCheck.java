@@ -2,21 +2,28 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps a node from joining while its <i>predecessor</i>, an earlier node at the same address, is still a member.
+/** Keeps a node from joining until it can serve. The joiner sends a query to the members, and this class implements
+ * both sides of that exchange.
  *
- * <p>Pekko downs the predecessor as soon as it receives such a join, without a quorum and without waiting for a lease.
- * A cloned machine could thus remove a living member, and restarts could turn a minority into the whole cluster. The
- * joiner therefore asks the members first, and waits until they have downed the predecessor themselves. If it can prove
- * the predecessor's exit, it sends them the proof. This class implements both sides.
+ * <p>Every live member must reply. A node with a broken link to one of them would get shards that the member cannot
+ * reach, until one of the two is removed. Replies state the number of live members, because the joiner may not have
+ * heard of them all yet.
+ *
+ * <p>The joiner's <i>predecessor</i>, an earlier node at the same address, must no longer be a member. Pekko downs the
+ * predecessor as soon as it receives such a join, without a quorum and without waiting for a lease. A cloned machine
+ * could thus remove a living member, and restarts could turn a minority into the whole cluster. The joiner therefore
+ * waits until the members have downed the predecessor themselves. If it can prove the predecessor's exit, it sends them
+ * the proof.
  */
-final class PredecessorCheck {
+final class AdmissionCheck {
     /** Up to this cluster size, Pekko writes each shard allocation, to a majority plus three, on every member. */
     private static final int MAX_FULLY_REPLICATED_MEMBERS = 8;
 
@@ -29,19 +36,27 @@ final class PredecessorCheck {
     private final SortedSet<NodeId> checkedPredecessors = new TreeSet<>();
 
     private final SortedSet<NodeId> exitedPredecessors = new TreeSet<>();
+    private final boolean mustReachAll;
+
+    /** The members that have replied, each with its latest count of live members. */
+    private final Map<NodeId, Integer> memberCounts = new HashMap<>();
+
     private boolean isEnabled;
+    private boolean awaitsPredecessors;
     private long admittingClusterId;
     private @Nullable NodeId predecessor;
     private long nextQueryNanos;
 
-    PredecessorCheck(NodeId self, FormationView view, long nowNanos) {
+    AdmissionCheck(NodeId self, FormationView view, boolean mustReachAll, long nowNanos) {
+        this.mustReachAll = mustReachAll;
         this.self = self;
         this.view = view;
         this.nextQueryNanos = nowNanos;
     }
 
-    void enable() {
+    void enable(boolean mustAwaitPredecessors) {
         isEnabled = true;
+        awaitsPredecessors = mustAwaitPredecessors;
     }
 
     /** Returns whether this node, once it is a member, has joiners ask it first. */
@@ -53,11 +68,16 @@ final class PredecessorCheck {
 
     /** Returns whether this node may join the cluster now, and otherwise asks its members if that is due. */
     boolean checkOrAsk(long nowNanos, long clusterId, List<FormationOutput> outputs) {
-        List<NodeId> members = view.joinNodesOf(clusterId).stream()
-                .filter(view::checksAddresses)
-                .toList();
-        if (members.isEmpty() || admittingClusterId == clusterId) {
+        List<NodeId> liveMembers = answeringMembersOf(clusterId);
+        long replyCount = liveMembers.stream().filter(memberCounts::containsKey).count();
+        SortedSet<NodeId> members = new TreeSet<>(liveMembers);
+        members.removeIf(member -> !mustReachAll || memberCounts.getOrDefault(member, Integer.MAX_VALUE) <= replyCount);
+        if (liveMembers.isEmpty() || admittingClusterId == clusterId) {
             predecessor = null;
+        } else {
+            liveMembers.stream().limit(FormationView.MAX_JOIN_NODES).forEach(members::add);
+        }
+        if (members.isEmpty()) {
             return true;
         }
         if (nowNanos - nextQueryNanos >= 0) {
@@ -72,7 +92,19 @@ final class PredecessorCheck {
         return false;
     }
 
-    void onReply(FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
+    private List<NodeId> answeringMembersOf(long clusterId) {
+        return view.membersOf(clusterId).stream().filter(view::checksAddresses).toList();
+    }
+
+    /** Returns the live members of a cluster that have not replied to this node. */
+    List<NodeId> silentMembersOf(long clusterId) {
+        return answeringMembersOf(clusterId).stream()
+                .filter(member -> !memberCounts.containsKey(member))
+                .toList();
+    }
+
+    void onReply(NodeId from, FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
+        memberCounts.put(from, reply.memberCount());
         if (reply.holder().equals(self)) {
             admittingClusterId = reply.attemptId();
         } else {
@@ -104,16 +136,23 @@ final class PredecessorCheck {
         }
     }
 
+    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
+        int otherCount = (int)
+                answeringMembersOf(clusterId).stream().filter(members::contains).count();
+        return new FormationMessage.AddressReply(
+                clusterId, findAddressHolder(joiner, members, hasStore), otherCount + 1);
+    }
+
     /**
      * Returns the member that keeps {@code joiner} from joining, or the joiner if there is none.
      *
      * <p>Survivors without a cluster record cannot evict a dead half or majority. They leave the removal to Pekko if
      * the exit is proved and no shard allocation can be lost.
      */
-    NodeId findAddressHolder(NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
+    private NodeId findAddressHolder(NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
         boolean mayPekkoRemove = !hasStore && members.size() <= MAX_FULLY_REPLICATED_MEMBERS;
         return members.stream()
-                .filter(member -> member.contactPoint().equals(joiner.contactPoint()))
+                .filter(member -> awaitsPredecessors && member.contactPoint().equals(joiner.contactPoint()))
                 .filter(member -> !(mayPekkoRemove && exitedMembers.contains(member)))
                 .findFirst()
                 .orElse(joiner);

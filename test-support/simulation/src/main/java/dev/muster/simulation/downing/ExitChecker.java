@@ -1,0 +1,112 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.Phase;
+import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Checks that no node stops without a cause in the faults. A node may be removed only if it had a broken link or was
+ * slower than another node. It may exit only if it was removed, or was cut off from the majority of its members or
+ * of the recorded voters, or joined a cluster whose members were all leaving.
+ * Slowness that all nodes share is no cause, and neither is a stranger.
+ */
+final class ExitChecker {
+    /** How long after a fault its consequences may follow, not counting pauses of all nodes. */
+    private static final long MEMORY_NANOS = Duration.ofSeconds(40).toNanos();
+
+    private static final long NEVER = Long.MIN_VALUE / 2;
+
+    private final DowningWorld world;
+    private final long[] impairedNanos;
+    private final long[] cutOffNanos;
+    private long starvedNodes;
+    private long runningNanos;
+    private int removalCount;
+
+    ExitChecker(DowningWorld world) {
+        this.world = world;
+        this.impairedNanos = new long[world.nodeTable.nodeCount];
+        this.cutOffNanos = new long[world.nodeTable.nodeCount];
+        Arrays.fill(impairedNanos, NEVER);
+        Arrays.fill(cutOffNanos, NEVER);
+    }
+
+    /** Records the faults in force, given the bit mask of starved nodes and the time since the last call. */
+    void observe(long nextStarvedNodes, long elapsedNanos) {
+        starvedNodes = nextStarvedNodes;
+        runningNanos += elapsedNanos;
+        List<SimulatedDowningNode> running = world.runningNodes();
+        long voters = 0;
+        for (NodeId voter : world.recordStore.record().voters()) {
+            voters |= BitMasks.of(world.nodeTable.indexOf(voter));
+        }
+        boolean areAllStarved = running.stream().allMatch(node -> BitMasks.contains(starvedNodes, node.nodeIndex));
+        for (SimulatedDowningNode node : running) {
+            long reached = 0;
+            boolean isImpaired = !areAllStarved && BitMasks.contains(starvedNodes, node.nodeIndex);
+            for (SimulatedDowningNode other : running) {
+                boolean isCut =
+                        world.network.isCut(node.name, other.name) || world.network.isCut(other.name, node.name);
+                isImpaired |= isCut;
+                reached |= isCut ? 0 : BitMasks.of(other.nodeIndex);
+            }
+            if (isImpaired) {
+                impairedNanos[node.nodeIndex] = runningNanos;
+            }
+            GossipModel gossip = node.daemon.gossip();
+            boolean haveAllLeft = gossip.members() != 0 && gossip.memberMaskIn(Phase.UP) == 0;
+            if (haveAllLeft
+                    || lacksMajority(reached, gossip.members())
+                    || lacksMajority(reached, gossip.memberMaskIn(Phase.UP))
+                    || lacksMajority(reached, voters)) {
+                cutOffNanos[node.nodeIndex] = runningNanos;
+            }
+        }
+    }
+
+    private static boolean lacksMajority(long reached, long nodes) {
+        return nodes != 0 && 2 * Long.bitCount(reached & nodes) <= Long.bitCount(nodes);
+    }
+
+    void checkDecision(SimulatedDowningNode decider, Decision decision) {
+        if (decision.isOwnEnd()) {
+            checkExit(decider, "downed itself as " + decision.ground());
+            return;
+        }
+        for (NodeId victim : decision.victims()) {
+            removalCount++;
+            world.findRunningNode(world.nodeTable.indexOf(victim))
+                    .filter(node -> !node.hasAskedToLeave() && !isRecent(impairedNanos[node.nodeIndex]))
+                    .ifPresent(node -> {
+                        throw new DowningViolationException("node " + node.nodeIndex + " was removed by node "
+                                + decider.nodeIndex + " although it was healthy" + world.runningNodes());
+                    });
+        }
+    }
+
+    void checkExit(SimulatedDowningNode node, String reason) {
+        observe(starvedNodes, 0);
+        ClusterRecord record = world.recordStore.record();
+        boolean isRemoved = world.checker.isFencedOrRemoved(node.nodeIndex)
+                || record.clusterId() != node.clusterId()
+                || record.out().contains(world.nodeTable.nodeId(node.nodeIndex));
+        if (!isRemoved && !node.hasAskedToLeave() && !isRecent(cutOffNanos[node.nodeIndex])) {
+            throw new DowningViolationException("node " + node.nodeIndex + " was neither removed nor cut off, but "
+                    + reason + "; " + record + world.runningNodes());
+        }
+    }
+
+    /** Returns how many times a node has downed another. */
+    int removalCount() {
+        return removalCount;
+    }
+
+    private boolean isRecent(long faultNanos) {
+        return runningNanos - faultNanos < MEMORY_NANOS;
+    }
+}
