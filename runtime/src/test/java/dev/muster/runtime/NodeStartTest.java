@@ -81,6 +81,8 @@ class NodeStartTest {
         HttpResponse<String> answer = get("/ready");
         assertThat(answer.statusCode()).isEqualTo(503);
         assertThat(answer.body()).contains("{\"check\":\"stock\",\"detail\":\"nothing \\\"left\\\"\"}");
+        assertThat(get("/ready?exclude=journal-writable,stock").statusCode()).isEqualTo(200);
+        assertThat(get("/ready?exclude=lease").statusCode()).isEqualTo(503);
     }
 
     @Test

@@ -28,6 +28,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -40,7 +42,7 @@ import org.springframework.core.env.Environment;
  *
  * <p>The cluster name defaults to {@code spring.application.name}. Customizers take precedence over properties. When
  * the context closes, the node leaves the cluster after the web server has stopped. Spring Boot's liveness and
- * readiness states include those of the node.
+ * readiness states include those of the node, except for the checks in {@code spring.muster.readiness.exclude}.
  *
  * <p>With {@code muster.store=postgresql}, the node starts after the application's database migrations. Unless it has a
  * URL of its own, it opens its connections with the application's JDBC connection details.
@@ -61,6 +63,7 @@ public final class MusterAutoConfiguration {
             Map.of("pekko.jvm-shutdown-hooks", "off", "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
 
     private static final String TOPICS_ENABLED = "spring.muster.topics.enabled";
+    private static final String READINESS_EXCLUDE = "spring.muster.readiness.exclude";
 
     MusterAutoConfiguration() {}
 
@@ -132,8 +135,12 @@ public final class MusterAutoConfiguration {
     @Bean
     @Primary
     @ConditionalOnBean(ApplicationAvailability.class)
-    ApplicationAvailability musterAvailability(ApplicationAvailability application, LazyNode node) {
-        return new NodeAvailability(application, node::get);
+    ApplicationAvailability musterAvailability(
+            ApplicationAvailability application, LazyNode node, Environment environment) {
+        List<String> excludedChecks = Binder.get(environment)
+                .bind(READINESS_EXCLUDE, Bindable.listOf(String.class))
+                .orElse(List.of());
+        return new NodeAvailability(application, node::get, excludedChecks);
     }
 
     @Bean

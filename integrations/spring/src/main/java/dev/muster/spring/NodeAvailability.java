@@ -24,9 +24,11 @@ final class NodeAvailability implements ApplicationAvailability {
 
     private final ApplicationAvailability application;
     private final Supplier<Node> node;
+    private final List<String> excludedChecks;
     private final AtomicReference<List<Readiness.Fault>> lastLoggedFaults = new AtomicReference<>(List.of());
 
-    NodeAvailability(ApplicationAvailability application, Supplier<Node> node) {
+    NodeAvailability(ApplicationAvailability application, Supplier<Node> node, List<String> excludedChecks) {
+        this.excludedChecks = excludedChecks;
         this.application = application;
         this.node = node;
     }
@@ -55,7 +57,9 @@ final class NodeAvailability implements ApplicationAvailability {
      * whenever they change.
      */
     private boolean checkNodeReadiness() {
-        List<Readiness.Fault> faults = node.get().readiness().faults();
+        List<Readiness.Fault> faults = node.get().readiness().faults().stream()
+                .filter(fault -> !excludedChecks.contains(fault.check()))
+                .toList();
         if (!lastLoggedFaults.getAndSet(faults).equals(faults)) {
             if (faults.isEmpty()) {
                 LOG.info("The node is ready");

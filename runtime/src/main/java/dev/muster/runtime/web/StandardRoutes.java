@@ -17,7 +17,8 @@ public final class StandardRoutes {
     /** Adds the routes. Call this first, so that no application route can shadow them. */
     public void addTo(Routes routes) {
         routes.quick("/live", request -> livenessResponse());
-        routes.quick("/ready", request -> readinessResponse());
+        routes.quick(
+                "/ready", request -> readinessResponse(request.query("exclude").orElse("")));
         routes.quick("/decisions", request -> WebResponse.of(200, "text/plain", formatDecisions()));
         routes.quick(
                 "/metrics",
@@ -30,8 +31,12 @@ public final class StandardRoutes {
                 : WebResponse.json("{\"status\":\"live\"}");
     }
 
-    private WebResponse readinessResponse() {
-        List<Readiness.Fault> faults = node.readiness().faults();
+    /** Reports the failing checks, except those in the comma-separated list {@code excluded}. */
+    private WebResponse readinessResponse(String excluded) {
+        List<String> excludedChecks = List.of(excluded.split(",", -1));
+        List<Readiness.Fault> faults = node.readiness().faults().stream()
+                .filter(fault -> !excludedChecks.contains(fault.check()))
+                .toList();
         if (faults.isEmpty()) {
             return WebResponse.json("{\"status\":\"ready\",\"failing\":[]}");
         }

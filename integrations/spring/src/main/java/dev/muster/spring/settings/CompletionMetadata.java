@@ -48,6 +48,13 @@ final class CompletionMetadata {
             false,
             "description",
             "Whether the node hosts topics and can use them.");
+    private static final Map<String, Object> READINESS_PROPERTY = Map.of(
+            "name",
+            "spring.muster.readiness.exclude",
+            "type",
+            "java.util.List<java.lang.String>",
+            "description",
+            "The node's readiness checks that do not affect the application's readiness.");
     private static final Map<String, Object> KEEP_ALIVE_PROPERTY = Map.of(
             "name",
             "spring.muster.sse.keep-alive",
@@ -79,7 +86,7 @@ final class CompletionMetadata {
     private static final Map<String, List<String>> VALUE_HINTS = new TreeMap<>(Map.of(
             "muster.profile", List.of("local", "lan", "wan"),
             "muster.store", List.of("sqlite", "postgresql", "cassandra"),
-            "muster.discovery.method", List.of("seeds", "dns", "file")));
+            "muster.discovery.method", List.of("seeds", "dns", "file", "store")));
 
     private CompletionMetadata() {}
 
@@ -90,6 +97,7 @@ final class CompletionMetadata {
                 PAGES_PROPERTY,
                 PROBLEM_DETAILS_PROPERTY,
                 TOPICS_PROPERTY,
+                READINESS_PROPERTY,
                 KEEP_ALIVE_PROPERTY,
                 STALL_TIMEOUT_PROPERTY,
                 API_PREFIX_PROPERTY));

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.Tag;
@@ -48,6 +49,18 @@ class SharedPortTest {
             eventually(
                     () -> availability.getLastChangeEvent(LivenessState.class).getState() == LivenessState.BROKEN);
             assertThat(status(shop.application("/actuator/health/liveness"))).isEqualTo(503);
+            assertThat(status(shop.application("/actuator/health/readiness"))).isEqualTo(503);
+        }
+    }
+
+    @Test
+    void an_excluded_check_does_not_affect_the_readiness_probe() throws IOException {
+        try (RunningShop shop = RunningShop.start(data, "spring.muster.readiness.exclude=journal-writable,stock")) {
+            shop.node().readiness().require("stock", () -> Optional.of("nothing is left"));
+            eventually(() -> status(shop.application("/actuator/health/readiness")) == 200);
+
+            shop.node().readiness().require("staff", () -> Optional.of("nobody is here"));
+
             assertThat(status(shop.application("/actuator/health/readiness"))).isEqualTo(503);
         }
     }
