@@ -5,6 +5,8 @@ metadata:
   name: shop
 spec:
   maxUnavailable: 1
+  # Otherwise, pods that are not ready would block every drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: shop

@@ -1,5 +1,5 @@
-# The headless service for node discovery. It must list pods that are not ready, because a node becomes ready only
-# after it has found the others.
+# The headless service for nodes that discover the cluster by DNS, such as call-only members. It must list pods that are
+# not ready, because a node becomes ready only after it has found the others.
 apiVersion: v1
 kind: Service
 metadata:

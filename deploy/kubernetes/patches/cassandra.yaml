@@ -1,4 +1,4 @@
-# Patches statefulset.yaml to store the data in Cassandra instead of PostgreSQL. Replace the contact points and the
+# Patches deployment.yaml to store the data in Cassandra instead of PostgreSQL. Replace the contact points and the
 # data center.
 spec:
   template:

@@ -1,4 +1,4 @@
-# Patches statefulset.yaml for pods with an Istio sidecar. Requires Istio 1.24 or later.
+# Patches deployment.yaml for pods with an Istio sidecar. Requires Istio 1.24 or later.
 spec:
   template:
     metadata:

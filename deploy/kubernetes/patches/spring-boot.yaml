@@ -1,4 +1,4 @@
-# Patches statefulset.yaml for a Spring Boot service with Actuator. The service "shop" then routes to the application.
+# Patches deployment.yaml for a Spring Boot service with Actuator. The service "shop" then routes to the application.
 # Muster's pages move to the management port, which no service exposes.
 spec:
   template:
@@ -15,6 +15,9 @@ spec:
               value: "8080"
             - name: MANAGEMENT_SERVER_PORT
               value: "8081"
+            # Keeps the pods in the service during a store outage.
+            - name: SPRING_MUSTER_READINESS_EXCLUDE
+              value: journal-writable
             - name: MUSTER_WEB_HOST
               $patch: delete
             - name: MUSTER_WEB_PORT

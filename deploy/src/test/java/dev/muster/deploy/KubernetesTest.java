@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.Profile;
 import dev.muster.runtime.TestSettingsReader;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.VolumeMount;
-import io.fabric8.kubernetes.api.model.apps.StatefulSetSpec;
+import io.fabric8.kubernetes.api.model.apps.DeploymentSpec;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class KubernetesTest {
     private final Manifests manifests = Manifests.read();
-    private final StatefulSetSpec set = manifests.set().getSpec();
+    private final DeploymentSpec deployment = manifests.deployment().getSpec();
     private final Container container = manifests.container();
     private final Map<String, String> environment = manifests.environment("10.1.2.3", "secret");
     private final NodeSettings settings = TestSettingsReader.read(environment);
@@ -44,7 +45,7 @@ class KubernetesTest {
             })
     void a_manifest_that_the_kubernetes_api_would_reject_fails_the_build(String right, String wrong, String complaint)
             throws IOException {
-        String text = Files.readString(Manifests.FOLDER.resolve("statefulset.yaml"));
+        String text = Files.readString(Manifests.FOLDER.resolve("deployment.yaml"));
 
         assertThatThrownBy(() -> Manifests.parse(text.replace(right, wrong))).hasMessageContaining(complaint);
     }
@@ -59,36 +60,48 @@ class KubernetesTest {
 
     @Test
     void all_selectors_match_the_pod_labels() {
-        Map<String, String> labels = set.getTemplate().getMetadata().getLabels();
+        Map<String, String> labels = deployment.getTemplate().getMetadata().getLabels();
 
-        assertThat(set.getSelector().getMatchLabels()).isEqualTo(labels);
+        assertThat(deployment.getSelector().getMatchLabels()).isEqualTo(labels);
         assertThat(budget().getSpec().getSelector().getMatchLabels()).isEqualTo(labels);
         assertThat(manifests.all(Service.class))
                 .hasSize(2)
                 .allMatch(service -> service.getSpec().getSelector().equals(labels));
         assertThat(manifests.pod().getTopologySpreadConstraints())
-                .singleElement()
-                .matches(spread -> spread.getLabelSelector().getMatchLabels().equals(labels));
+                .allMatch(spread -> spread.getLabelSelector().getMatchLabels().equals(labels));
     }
 
     @Test
-    void nodes_discover_each_other_by_address_before_they_are_ready() {
-        Service headless = service(settings.network().discovery().dnsName());
+    void nodes_discover_each_other_through_the_store_at_any_size() {
+        assertThat(settings.network().discovery().method()).isEqualTo(NodeSettings.Discovery.Method.STORE);
+        assertThat(settings.network().discovery().initialNodes()).isZero();
+        assertThat(settings.profile()).isEqualTo(Profile.LAN);
+        assertThat(settings.network().address().host()).isEqualTo("10.1.2.3");
+    }
 
-        assertThat(set.getServiceName()).isEqualTo(headless.getMetadata().getName());
+    @Test
+    void the_headless_service_lists_nodes_before_they_are_ready() {
+        Service headless = service("shop-nodes");
+
         assertThat(headless.getSpec().getClusterIP()).isEqualTo("None");
         assertThat(headless.getSpec().getPublishNotReadyAddresses()).isTrue();
-        assertThat(set.getPodManagementPolicy()).isEqualTo("Parallel");
-        assertThat(settings.network().address().host()).isEqualTo("10.1.2.3");
         assertThat(settings.network().address().port()).isEqualTo(targetOf(headless));
     }
 
     @Test
-    void a_majority_of_nodes_forms_the_cluster_and_survives_a_drain() {
-        int half = set.getReplicas() / 2;
-        int staying = set.getReplicas() - budget().getSpec().getMaxUnavailable().getIntVal();
+    void a_majority_survives_a_drain_and_unready_pods_do_not_block_one() {
+        int staying = deployment.getReplicas()
+                - budget().getSpec().getMaxUnavailable().getIntVal();
 
-        assertThat(settings.network().discovery().initialNodes()).isBetween(half + 1, staying);
+        assertThat(staying).isGreaterThan(deployment.getReplicas() / 2);
+        assertThat(budget().getSpec().getUnhealthyPodEvictionPolicy()).isEqualTo("AlwaysAllow");
+    }
+
+    @Test
+    void pods_are_spread_over_machines_and_zones() {
+        assertThat(manifests.pod().getTopologySpreadConstraints())
+                .extracting(spread -> spread.getTopologyKey() + " " + spread.getMaxSkew())
+                .containsExactly("kubernetes.io/hostname 1", "topology.kubernetes.io/zone 1");
     }
 
     @Test
@@ -104,7 +117,7 @@ class KubernetesTest {
 
         assertThat(probes)
                 .extracting(probe -> probe.getHttpGet().getPath())
-                .containsExactly("/live", "/live", "/ready");
+                .containsExactly("/live", "/live", "/ready?exclude=journal-writable");
         assertThat(probes)
                 .extracting(probe -> manifests.port(probe.getHttpGet().getPort()))
                 .containsOnly(settings.web().port());
@@ -208,7 +221,7 @@ class KubernetesTest {
                 .address()
                 .port());
 
-        assertThat(istio.set().getSpec().getTemplate().getMetadata().getAnnotations())
+        assertThat(istio.deployment().getSpec().getTemplate().getMetadata().getAnnotations())
                 .containsEntry("sidecar.istio.io/nativeSidecar", "true")
                 .containsEntry("traffic.sidecar.istio.io/excludeInboundPorts", port)
                 .containsEntry("traffic.sidecar.istio.io/excludeOutboundPorts", port);

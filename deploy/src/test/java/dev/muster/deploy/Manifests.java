@@ -8,7 +8,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
-import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ record Manifests(List<HasMetadata> resources) {
     static final Path FOLDER = Path.of("kubernetes");
 
     private static final Map<String, Class<? extends HasMetadata>> KINDS = Map.of(
-            "apps/v1 StatefulSet", StatefulSet.class,
+            "apps/v1 Deployment", Deployment.class,
             "policy/v1 PodDisruptionBudget", PodDisruptionBudget.class,
             "v1 Service", Service.class);
     private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
@@ -88,10 +88,10 @@ record Manifests(List<HasMetadata> resources) {
         return resource;
     }
 
-    /** Returns the StatefulSet after a strategic merge patch. Only lists that are merged by name are supported. */
+    /** Returns the Deployment after a strategic merge patch. Only lists that are merged by name are supported. */
     Manifests patched(Path patch) throws IOException {
-        JsonNode set = YAML.readTree(YAML.writeValueAsString(set()));
-        return new Manifests(List.of(resource(merged(set, YAML.readTree(Files.readString(patch))))));
+        JsonNode base = YAML.readTree(YAML.writeValueAsString(deployment()));
+        return new Manifests(List.of(resource(merged(base, YAML.readTree(Files.readString(patch))))));
     }
 
     private static JsonNode merged(JsonNode base, JsonNode patch) {
@@ -118,12 +118,12 @@ record Manifests(List<HasMetadata> resources) {
         return resources.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
-    StatefulSet set() {
-        return all(StatefulSet.class).get(0);
+    Deployment deployment() {
+        return all(Deployment.class).get(0);
     }
 
     PodSpec pod() {
-        return set().getSpec().getTemplate().getSpec();
+        return deployment().getSpec().getTemplate().getSpec();
     }
 
     Container container() {

@@ -1,6 +1,5 @@
 package dev.muster.deploy;
 
-import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ContainerPort;
@@ -18,8 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the manifests' container as local processes. Each pod gets a new loopback address, and a hosts file replaces the
- * headless service.
+ * Runs the manifests' container as local processes. Each pod gets a new loopback address.
  *
  * <p>The environment variables change only in these ways: ports become free ports, volumes become test directories,
  * the store is a server of the test, and the pod's address replaces the wildcard address.
@@ -68,7 +66,6 @@ final class Pods implements AutoCloseable {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-XX:MaxRAM=1g",
-                        "-Djdk.net.hosts.file=" + folder.resolve("hosts"),
                         "-cp",
                         System.getProperty("java.class.path"),
                         Shop.class.getName())
@@ -81,7 +78,6 @@ final class Pods implements AutoCloseable {
                 .forEach((name, value) -> command.environment().put(name, here(value, address)));
         Pod pod = new Pod(address, command.start(), log);
         running.add(pod);
-        publish();
         return pod;
     }
 
@@ -92,7 +88,6 @@ final class Pods implements AutoCloseable {
                 .as("the end within the grace period")
                 .isTrue();
         running.remove(pod);
-        publish();
         return pod.process().exitValue();
     }
 
@@ -112,13 +107,5 @@ final class Pods implements AutoCloseable {
                 .getOrDefault(value, value)
                 .replace("0.0.0.0", address)
                 .replace(store.manifestAddress(), store.address());
-    }
-
-    private void publish() throws IOException {
-        String service = manifests.set().getSpec().getServiceName();
-        Path next = Files.write(
-                folder.resolve("hosts.next"),
-                running.stream().map(pod -> pod.address() + " " + service).toList());
-        Files.move(next, folder.resolve("hosts"), ATOMIC_MOVE);
     }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replays the StatefulSet's rolling update with real processes that use the manifest's environment, probes, keys and
+ * Replays the Deployment's rolling update with real processes that use the manifest's environment, probes, keys and
  * store.
  */
 @Tag("chaos")
@@ -83,26 +83,26 @@ class RollingUpdateIT {
             webPort = pods.port(readiness.getPort());
             makeSecrets(pods);
             List<Pod> former = new ArrayList<>();
-            while (former.size() < manifests.set().getSpec().getReplicas()) {
+            while (former.size() < manifests.deployment().getSpec().getReplicas()) {
                 former.add(pods.start());
             }
             former.forEach(this::admit);
             CompletableFuture<Void> load = CompletableFuture.runAsync(this::sell, task -> new Thread(task).start());
 
             for (Pod pod : former) {
+                admit(pods.start());
                 endpoints.remove(pod);
                 awaitSales(load); // Simulates the pause before SIGTERM.
                 assertThat(pods.delete(pod)).isEqualTo(143);
-                admit(pods.start());
                 awaitSales(load);
             }
             isOver = true;
             load.join();
 
             for (Pod pod : endpoints) {
-                assertThat(send(request(pod, "/members").header("Authorization", "Bearer " + Pods.SECRET))
-                                .body())
-                        .isEqualTo("3");
+                HttpRequest.Builder members = request(pod, "/members").header("Authorization", "Bearer " + Pods.SECRET);
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(send(members).body()).isEqualTo("3"));
                 assertThat(send(request(pod, "/members")).statusCode()).isEqualTo(401);
             }
         } finally {

@@ -32,7 +32,7 @@ class SystemdTest {
     }
 
     @Test
-    void a_node_accepts_the_variables_and_is_one_of_its_own_seeds() throws Exception {
+    void a_node_accepts_the_variables_and_discovers_the_others_through_the_store() throws Exception {
         Map<String, String> environment = Files.readAllLines(Path.of("systemd", "shop.env")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> line.replace("\"", "").split("=", 2))
@@ -41,9 +41,7 @@ class SystemdTest {
         NodeSettings.Network network = TestSettingsReader.read(environment).network();
 
         assertThat(network.tls()).isNotNull();
-        assertThat(network.seeds())
-                .hasSize(3)
-                .contains(network.address().host() + ":" + network.address().port());
+        assertThat(network.discovery().method()).isEqualTo(NodeSettings.Discovery.Method.STORE);
     }
 
     /**

@@ -1,19 +1,18 @@
 # Runs three nodes of the cluster "shop". Replace the name, the image and the PostgreSQL URL and user.
 # See docs/operations/deployment.md for the remaining steps.
 apiVersion: apps/v1
-kind: StatefulSet
+kind: Deployment
 metadata:
   name: shop
 spec:
-  serviceName: shop-nodes
   replicas: 3
-  # A node becomes ready only after it has found the others, so all pods must start at the same time.
-  podManagementPolicy: Parallel
-  # An update replaces one pod at a time and waits until the new one is ready, so two of three always serve.
-  updateStrategy:
+  # An update starts a new pod and waits until it is ready before it stops an old one.
+  strategy:
     type: RollingUpdate
-  # An extra pause between pods. With Parallel, Kubernetes honors it only in 1.34 and later.
-  # The hand-off does not depend on it.
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+  # An extra pause between pods. The hand-off does not depend on it.
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -35,12 +34,23 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
-      # Spread the pods, because losing a machine with two of the three nodes also stops the third.
+      # Spread the pods, because losing a machine or a zone with two of the three nodes also stops the third.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           nodeTaintsPolicy: Honor
+          # Ignores the pods that an update is about to stop.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: shop
+        # Only a preference, so that pods also start on machines without a zone label, and while a zone is lost.
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
+          matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: shop
@@ -58,8 +68,6 @@ spec:
                 -XX:MaxRAMPercentage=60
                 -XX:+UseG1GC
                 -XX:+ExitOnOutOfMemoryError
-            - name: MUSTER_PROFILE
-              value: lan
             # The volume outlives the container, so a restarted node can prove that its predecessor has exited.
             - name: MUSTER_DOWNING_LOCK_DIRECTORY
               value: /run/muster
@@ -76,19 +84,15 @@ spec:
                   name: shop-postgresql
                   key: password
 
+            - name: MUSTER_DISCOVERY_METHOD
+              value: store
+            # A node can find its address by itself, but the pod's is exact, and network policies need a fixed port.
             - name: MUSTER_HOST
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
             - name: MUSTER_PORT
               value: "7355"
-            - name: MUSTER_DISCOVERY_METHOD
-              value: dns
-            - name: MUSTER_DISCOVERY_DNS_NAME
-              value: shop-nodes
-            # Must be more than half of the replicas.
-            - name: MUSTER_INITIAL_NODES
-              value: "2"
             # Must exceed the kubelet's longest restart backoff of 5 min. Otherwise, pods that restart at different
             # times after an outage could each give up before the next one starts.
             - name: MUSTER_JOIN_TIMEOUT
@@ -135,9 +139,11 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Without the exclusion, a store outage would remove every pod from the service, although entities in memory
+          # can still answer reads.
           readinessProbe:
             httpGet:
-              path: /ready
+              path: /ready?exclude=journal-writable
               port: web
             periodSeconds: 2
             timeoutSeconds: 2
