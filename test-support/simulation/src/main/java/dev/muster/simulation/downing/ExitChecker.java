@@ -7,7 +7,11 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks that no node stops without a cause in the faults. A node may be removed only if it had a broken link or was
@@ -24,6 +28,10 @@ final class ExitChecker {
     private final DowningWorld world;
     private final long[] impairedNanos;
     private final long[] cutOffNanos;
+
+    /** For each node, the sets of members that it has seen up since it last held a lease, as bit masks. */
+    private final Map<Integer, Set<Long>> upMembersSeen = new HashMap<>();
+
     private long starvedNodes;
     private long runningNanos;
     private int removalCount;
@@ -34,6 +42,15 @@ final class ExitChecker {
         this.cutOffNanos = new long[world.nodeTable.nodeCount];
         Arrays.fill(impairedNanos, NEVER);
         Arrays.fill(cutOffNanos, NEVER);
+    }
+
+    /** Notes a node's membership. It needs a majority of each one that it sees without a lease. */
+    void onGossip(SimulatedDowningNode node) {
+        Set<Long> seen = upMembersSeen.computeIfAbsent(node.nodeIndex, index -> new HashSet<>());
+        if (node.hasLease()) {
+            seen.clear();
+        }
+        seen.add(node.daemon.gossip().memberMaskIn(Phase.UP));
     }
 
     /** Records the faults in force, given the bit mask of starved nodes and the time since the last call. */
@@ -58,11 +75,14 @@ final class ExitChecker {
             if (isImpaired) {
                 impairedNanos[node.nodeIndex] = runningNanos;
             }
+            onGossip(node);
             GossipModel gossip = node.daemon.gossip();
+            long reachedNodes = reached;
             boolean haveAllLeft = gossip.members() != 0 && gossip.memberMaskIn(Phase.UP) == 0;
             if (haveAllLeft
                     || lacksMajority(reached, gossip.members())
-                    || lacksMajority(reached, gossip.memberMaskIn(Phase.UP))
+                    || upMembersSeen.getOrDefault(node.nodeIndex, Set.of()).stream()
+                            .anyMatch(up -> lacksMajority(reachedNodes, up))
                     || lacksMajority(reached, voters)) {
                 cutOffNanos[node.nodeIndex] = runningNanos;
             }

@@ -347,6 +347,9 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
                             .filter(running -> !running.isRemovableByPekko())
                             .ifPresent(running -> world.checker.onRemoved(BitMasks.of(node))));
             reportedGossip = next;
+            if (world.exitChecker != null) {
+                world.exitChecker.onGossip(this);
+            }
             execute(downing.onViewChanged(
                     localClockNanos(),
                     ClusterViews.fromGossip(
