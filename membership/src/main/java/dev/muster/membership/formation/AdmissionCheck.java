@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +31,11 @@ final class AdmissionCheck {
 
     private final NodeId self;
     private final FormationView view;
-    private final SortedSet<NodeId> exitedMembers = new TreeSet<>();
+    private final NavigableSet<NodeId> exitedMembers = new TreeSet<>();
     /** Members with different views can name different predecessors. Each is checked only once. */
-    private final SortedSet<NodeId> checkedPredecessors = new TreeSet<>();
+    private final NavigableSet<NodeId> checkedPredecessors = new TreeSet<>();
 
-    private final SortedSet<NodeId> exitedPredecessors = new TreeSet<>();
+    private final NavigableSet<NodeId> exitedPredecessors = new TreeSet<>();
     private final boolean mustReachAll;
 
     /** The members that have replied, each with its latest count of live members. */
@@ -70,7 +70,7 @@ final class AdmissionCheck {
     boolean checkOrAsk(long nowNanos, long clusterId, List<FormationOutput> outputs) {
         List<NodeId> liveMembers = answeringMembersOf(clusterId);
         long replyCount = liveMembers.stream().filter(memberCounts::containsKey).count();
-        SortedSet<NodeId> members = new TreeSet<>(liveMembers);
+        NavigableSet<NodeId> members = new TreeSet<>(liveMembers);
         members.removeIf(member -> !mustReachAll || memberCounts.getOrDefault(member, Integer.MAX_VALUE) <= replyCount);
         if (liveMembers.isEmpty() || admittingClusterId == clusterId) {
             predecessor = null;
@@ -128,7 +128,7 @@ final class AdmissionCheck {
 
     // The member's side
 
-    void onExitProof(NodeId node, SortedSet<NodeId> members, List<FormationOutput> outputs) {
+    void onExitProof(NodeId node, NavigableSet<NodeId> members, List<FormationOutput> outputs) {
         exitedMembers.retainAll(members);
         if (members.contains(node) && !node.equals(self)) {
             exitedMembers.add(node);
@@ -136,7 +136,7 @@ final class AdmissionCheck {
         }
     }
 
-    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
+    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, NavigableSet<NodeId> members, boolean hasStore) {
         int otherCount = (int)
                 answeringMembersOf(clusterId).stream().filter(members::contains).count();
         return new FormationMessage.AddressReply(
@@ -149,7 +149,7 @@ final class AdmissionCheck {
      * <p>Survivors without a cluster record cannot evict a dead half or majority. They leave the removal to Pekko if
      * the exit is proved and no shard allocation can be lost.
      */
-    private NodeId findAddressHolder(NodeId joiner, SortedSet<NodeId> members, boolean hasStore) {
+    private NodeId findAddressHolder(NodeId joiner, NavigableSet<NodeId> members, boolean hasStore) {
         boolean mayPekkoRemove = !hasStore && members.size() <= MAX_FULLY_REPLICATED_MEMBERS;
         return members.stream()
                 .filter(member -> awaitsPredecessors && member.contactPoint().equals(joiner.contactPoint()))
