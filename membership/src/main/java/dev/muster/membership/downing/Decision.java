@@ -24,7 +24,7 @@ public record Decision(
          * lease has expired.
          */
         CRASH,
-        /** The member is unreachable, and a quorum confirmed that its lease has expired. */
+        /** The member is unreachable or too slow to hold a lease, and a quorum confirmed that its lease has expired. */
         SPLIT,
         /**
          * The deciding node downs itself because it is on the losing side of a partition or was removed from the

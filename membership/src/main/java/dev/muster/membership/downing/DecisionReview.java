@@ -27,6 +27,7 @@ public record DecisionReview(Decision decision, Judgement judgement) {
      */
     public boolean matchesOriginal() {
         boolean coversVictims = decision.ground() != Decision.Ground.SPLIT
+                || wasTooSlow()
                 || judgement.victims().containsAll(decision.victims());
         return coversVictims && judgement.equals(decision.judgement());
     }
@@ -39,7 +40,9 @@ public record DecisionReview(Decision decision, Judgement judgement) {
         String victims = joinAddresses(decision.victims());
         String reason = switch (decision.ground()) {
             case CRASH -> "a quorum confirmed that its process had exited";
-            case SPLIT -> "it was unreachable and a quorum confirmed that its lease had expired";
+            case SPLIT ->
+                (wasTooSlow() ? "it was too slow" : "it was unreachable")
+                        + " and a quorum confirmed that its lease had expired";
             case LOST ->
                 "it was on the losing side of a partition ("
                         + decision.strategy().name() + ")";
@@ -49,6 +52,10 @@ public record DecisionReview(Decision decision, Judgement judgement) {
         return decision.self().address() + " downed " + victims + ", as " + reason + ". It reached "
                 + countReachableMembers() + " of "
                 + decision.picture().census().present().size() + " members.";
+    }
+
+    private boolean wasTooSlow() {
+        return decision.judgement().verdict() == Verdict.KEEP_ALL;
     }
 
     private int countReachableMembers() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -128,7 +129,7 @@ final class AdmissionCheck {
 
     // The member's side
 
-    void onExitProof(NodeId node, NavigableSet<NodeId> members, List<FormationOutput> outputs) {
+    void onExitProof(NodeId node, Set<NodeId> members, List<FormationOutput> outputs) {
         exitedMembers.retainAll(members);
         if (members.contains(node) && !node.equals(self)) {
             exitedMembers.add(node);
@@ -136,7 +137,7 @@ final class AdmissionCheck {
         }
     }
 
-    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, NavigableSet<NodeId> members, boolean hasStore) {
+    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, Set<NodeId> members, boolean hasStore) {
         int otherCount = (int)
                 answeringMembersOf(clusterId).stream().filter(members::contains).count();
         return new FormationMessage.AddressReply(
@@ -149,7 +150,7 @@ final class AdmissionCheck {
      * <p>Survivors without a cluster record cannot evict a dead half or majority. They leave the removal to Pekko if
      * the exit is proved and no shard allocation can be lost.
      */
-    private NodeId findAddressHolder(NodeId joiner, NavigableSet<NodeId> members, boolean hasStore) {
+    private NodeId findAddressHolder(NodeId joiner, Set<NodeId> members, boolean hasStore) {
         boolean mayPekkoRemove = !hasStore && members.size() <= MAX_FULLY_REPLICATED_MEMBERS;
         return members.stream()
                 .filter(member -> awaitsPredecessors && member.contactPoint().equals(joiner.contactPoint()))

@@ -1,7 +1,11 @@
 package dev.muster.membership.formation;
 
+import dev.muster.membership.NodeId;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The formation state that a node advertises to its peers. It is gossiped as SWIM metadata, so every node can see which
@@ -185,5 +189,13 @@ public record AdvertisedState(
     private static LeaseStatus parseLease(byte[] bytes) {
         byte code = bytes.length > MIN_BYTES ? bytes[MIN_BYTES] : 0;
         return code == LEASE_VALID ? LeaseStatus.VALID : code == LEASE_NONE ? LeaseStatus.NONE : LeaseStatus.UNKNOWN;
+    }
+
+    /** Returns the peers that advertise that they have no lease. */
+    public static Set<NodeId> findLeaseless(Map<NodeId, AdvertisedState> peers) {
+        return peers.entrySet().stream()
+                .filter(peer -> peer.getValue().lease() == LeaseStatus.NONE)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toUnmodifiableSet());
     }
 }

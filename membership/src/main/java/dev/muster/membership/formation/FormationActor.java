@@ -289,6 +289,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     /** An isolated node suspects no one, so it would otherwise wait forever for a cluster that has died. */
     private Behavior<Command> reportPeers() {
+        dependencies.downing().setLeaselessPeers(AdvertisedState.findLeaseless(peers));
         return execute(protocol.onPeersChanged(nowNanos(), isolation == Isolation.ISOLATED ? new TreeMap<>() : peers));
     }
 

@@ -201,6 +201,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                             + "jumped forward; requesting a new lease");
             return perform(downing.onMachineSuspended(nowNanos()));
         }
+        downing.setLeaselessPeers(setup.extension().leaselessPeers());
         return perform(downing.tick(nowNanos()));
     }
 

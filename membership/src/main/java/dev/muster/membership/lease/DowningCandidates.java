@@ -110,6 +110,7 @@ final class DowningCandidates {
             Judgement judgement,
             DowningDecisions decisions,
             SortedSet<NodeId> presumedDead,
+            SortedSet<NodeId> leaseless,
             SortedSet<NodeId> evicted) {
         SortedMap<NodeId, Claim.Kind> claims = findCandidates(nowNanos, picture, judgement);
         SortedSet<NodeId> hinted = new TreeSet<>(presumedDead);
@@ -120,6 +121,7 @@ final class DowningCandidates {
                 .filter(picture.census()::isIn)
                 .forEach(node -> claims.putIfAbsent(node, Claim.Kind.UNREACHABLE));
         if (!isLate(nowNanos)) {
+            leaseless.forEach(node -> claims.putIfAbsent(node, Claim.Kind.UNREACHABLE));
             hinted.forEach(node -> claims.putIfAbsent(node, Claim.Kind.DEAD));
         }
         candidateSinceNanos.keySet().retainAll(claims.keySet());

@@ -96,11 +96,11 @@ final class DowningDecisions {
     /**
      * Withdraws pending decisions that no longer apply, because a victim is reachable again or has already been downed.
      */
-    void withdrawObsoleteDecisions(Census census, Judgement judgement, SortedSet<NodeId> presumedDead) {
+    void withdrawObsoleteDecisions(Census census, Judgement judgement, SortedSet<NodeId> presumedDeadOrLeaseless) {
         pending.removeIf(decision -> !decision.victims().stream()
                 .allMatch(node -> census.isIn(node)
                         && (deadMembers.isDead(node)
-                                || presumedDead.contains(node)
+                                || presumedDeadOrLeaseless.contains(node)
                                 || judgement.victims().contains(node)
                                 || inheritedVictims.contains(node))));
     }

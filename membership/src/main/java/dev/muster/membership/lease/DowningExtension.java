@@ -12,6 +12,7 @@ import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +46,7 @@ public final class DowningExtension implements Extension {
     private volatile long lockExpiryNanos = leaseExpiryNanos;
     private volatile boolean hasUnleasedActors;
     private volatile boolean hasClusterRecord;
+    private volatile Set<NodeId> leaselessPeers = Set.of();
     private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
     private final DecisionHistory decisions = new DecisionHistory();
     private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
@@ -87,6 +89,15 @@ public final class DowningExtension implements Extension {
 
     public boolean hasClusterRecord() {
         return hasClusterRecord;
+    }
+
+    /** Replaces the set of other nodes that advertise that they have no lease. */
+    public void setLeaselessPeers(Set<NodeId> peers) {
+        leaselessPeers = peers;
+    }
+
+    Set<NodeId> leaselessPeers() {
+        return leaselessPeers;
     }
 
     void setHasClusterRecord(boolean hasRecord) {

@@ -50,6 +50,8 @@ public enum DowningRule {
     LATE_VOTES_COUNT,
     /** A node that was late itself recently claims no member without proof of its exit. */
     LATE_NODES_WAIT,
+    /** A member that has long had no lease, while others have one, is downed. */
+    LEASELESS_MEMBERS_GO,
     /** A decision lists its victims in sorted order, regardless of the order in which they were detected. */
     SORTED_VICTIMS,
     /** A renewal that gets no quorum from its first recipients is also sent to the remaining members. */

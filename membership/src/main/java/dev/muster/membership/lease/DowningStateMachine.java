@@ -70,6 +70,7 @@ public final class DowningStateMachine {
     private final RecordConfirmation confirmation;
     private final LeaseGrantor grantor;
     private final DowningCandidates candidates;
+    private final LeaselessMembers leaseless;
     private final ClaimTracker claimTracker = new ClaimTracker();
     private final ExternalLease externalLease;
     private final RecordedVoters recordedVoters;
@@ -79,6 +80,7 @@ public final class DowningStateMachine {
     private Picture picture = Picture.EMPTY;
     private Judgement judgement;
     private SortedSet<NodeId> suspected = Collections.emptySortedSet();
+    private SortedSet<NodeId> overdue = Collections.emptySortedSet();
     private long renewalNumber;
     private long publishedExpiryNanos;
     private boolean hadLease;
@@ -115,6 +117,7 @@ public final class DowningStateMachine {
                 settings.lease().plus(settings.guard()).toNanos(),
                 nowNanos);
         this.candidates = new DowningCandidates(self, settings, deadMembers, this.disabledRules, nowNanos);
+        this.leaseless = new LeaselessMembers(settings.lease().toNanos());
         this.externalLease = new ExternalLease(settings.strategy());
         this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder, grantor, this.disabledRules);
         this.judgement = Judgement.of(picture, settings.strategy());
@@ -206,6 +209,12 @@ public final class DowningStateMachine {
     /** Notes a sign of life of another cluster in the record. Call this before passing on that record. */
     void onOtherClusterActive() {
         recordUpdater.onOtherClusterActive();
+    }
+
+    /** Replaces the set of other nodes that advertise that they have no lease. */
+    public void setLeaselessPeers(Set<NodeId> peers) {
+        // Planted bug (simulation only): with the rule disabled, one slow member keeps its shards forever.
+        leaseless.setAdvertised(disabledRules.contains(DowningRule.LEASELESS_MEMBERS_GO) ? Set.of() : peers);
     }
 
     /** Notes that this node hosts actors that do not check the lease, so that it stops within their removal margin. */
@@ -344,6 +353,7 @@ public final class DowningStateMachine {
         boolean hasDecided = hasDownedSelf || !decisions.decidedVictims().isEmpty();
         return hasDecided
                 && judgement.verdict() == Verdict.KEEP_ALL
+                && overdue.isEmpty()
                 && exitHints.findPresumedDead(nowNanos).isEmpty()
                 && deadMembers.findDeadMembers(picture.census()).isEmpty();
     }
@@ -436,7 +446,10 @@ public final class DowningStateMachine {
             }
             trackOutlivedMembers(nowNanos, outputs);
             inheritVanishedMembers();
-            decisions.withdrawObsoleteDecisions(picture.census(), judgement, exitHints.findPresumedDead(nowNanos));
+            overdue = leaseless.findOverdue(nowNanos, holder.hasLease(nowNanos), picture.census(), recordedVoters);
+            SortedSet<NodeId> unwanted = new TreeSet<>(overdue);
+            unwanted.addAll(exitHints.findPresumedDead(nowNanos));
+            decisions.withdrawObsoleteDecisions(picture.census(), judgement, unwanted);
             updateClaims(nowNanos);
             if (renewals.isDue(nowNanos)) {
                 sendRenewal(nowNanos, outputs);
@@ -538,6 +551,7 @@ public final class DowningStateMachine {
                         judgement,
                         decisions,
                         exitHints.findPresumedDead(nowNanos),
+                        overdue,
                         recordUpdater.evicted()),
                 renewalNumber + 1)) {
             renewals.requestImmediateRenewal();

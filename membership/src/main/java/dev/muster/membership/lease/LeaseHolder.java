@@ -160,6 +160,8 @@ final class LeaseHolder {
                 nowNanos, renewalNumber, side -> side.size() > 1 && jointQuorum.isQuorum(side))) {
             jointQuorum.clearHistory();
             selfDowningTimer.reset(nowNanos);
+        } else if (lease.isGrantedByQuorum(nowNanos, renewalNumber, jointQuorum::canRecordSelf)) {
+            selfDowningTimer.restartWait();
         }
     }
 
@@ -509,6 +511,12 @@ final class LeaseHolder {
                     && pastMemberships.stream().allMatch(membership -> isPastQuorum(membership, side));
         }
 
+        /** Returns whether {@code side} survives and has most recorded voters, so that it is a quorum once recorded. */
+        boolean canRecordSelf(SortedSet<NodeId> side) {
+            SortedSet<NodeId> voters = recordedVoters.record().voters();
+            return strategy.holds(census, side) && 2 * Split.among(voters, side).size() > voters.size();
+        }
+
         boolean isWholeCluster(SortedSet<NodeId> side) {
             return census.isWhole(side);
         }
@@ -536,7 +544,7 @@ final class LeaseHolder {
          * not wait for a joining node to see membership changes, so until then its view may be far out of date.
          */
         boolean isSelfVoter() {
-            return census.hasBeenUp(self) && recordedVoters.isSelfEligible();
+            return census.hasBeenUp(self) && recordedVoters.isEligible(self);
         }
 
         /**

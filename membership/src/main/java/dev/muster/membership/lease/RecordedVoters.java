@@ -130,9 +130,9 @@ final class RecordedVoters {
         return formerMembers;
     }
 
-    /** Returns whether this node is eligible for a lease. If there is a record, the node must be in it as a voter. */
-    boolean isSelfEligible() {
-        return !hasRecord() || record.voters().contains(self);
+    /** Returns whether a node is eligible for a lease. If there is a record, the node must be in it as a voter. */
+    boolean isEligible(NodeId node) {
+        return !hasRecord() || record.voters().contains(node);
     }
 
     /**
@@ -215,7 +215,8 @@ final class RecordedVoters {
         if (!survivors.contains(self)
                 || !census.hasBeenUp(self)
                 || !agreeingVoters.containsAll(survivors)
-                || 2 * survivors.size() < members.size()) {
+                || 2 * survivors.size() < members.size()
+                || !includesAllocationReplica(survivors, census)) {
             return Optional.empty();
         }
         return Optional.of(createEvictionRecord(survivors, evicted));
@@ -248,7 +249,7 @@ final class RecordedVoters {
 
     /**
      * Returns whether every write of a shard coordinator has reached one of {@code survivors}. Otherwise, the next
-     * coordinator could allocate a shard that a survivor is already hosting.
+     * coordinator could allocate a shard that a survivor is already hosting. Even half of the voters can be too few, if they remain of an earlier eviction.
      */
     private boolean includesAllocationReplica(SortedSet<NodeId> survivors, Census census) {
         int members = census.possible().size();

@@ -15,7 +15,7 @@ public interface ActivityWitness extends Witness {
      */
     CompletionStage<Boolean> isEarlierReleaseActive(ClusterRecord record, boolean mayShareLocks);
 
-    /** Returns whether the store has discarded the record of a cluster that had stopped. */
+    /** Returns whether the store has discarded the record of a stopped cluster, and has been shared by several nodes. */
     default CompletionStage<Boolean> hasRecordExpired() {
         return CompletableFuture.completedFuture(false);
     }

@@ -26,6 +26,7 @@ import dev.muster.membership.swim.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -431,6 +432,19 @@ class DowningStateMachineTest {
         assertThat(only(DowningOutput.Send.class, outputs))
                 .noneMatch(send -> send.message() instanceof LeaseMessage.Renew renewal
                         && !renewal.claims().isEmpty());
+    }
+
+    @Test
+    void a_member_without_a_lease_is_downed_after_ten_leases_of_this_node() {
+        among(node, "{A, B, C}", B);
+        node.downing.setLeaselessPeers(Set.of(C));
+        assertThat(downs(node.run(20_000))).isEmpty();
+        node.downing.setLeaselessPeers(Set.of());
+        node.run(1_000);
+        node.downing.setLeaselessPeers(Set.of(C));
+
+        assertThat(downs(node.run(29_000))).isEmpty();
+        assertThat(downs(node.run(5_000))).containsExactly("SPLIT C");
     }
 
     @Test

@@ -32,11 +32,15 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
             "SELECT revision, cluster_id, voters, removed FROM cluster_record WHERE name = ?";
     private static final String WRITE = "INSERT OR REPLACE INTO cluster_record VALUES (?, ?, ?, ?, ?)";
 
-    /** Leaves a row that reads as {@link ClusterRecord#NONE}. */
-    private static final String EXPIRE =
-            "UPDATE cluster_record SET revision = 0, cluster_id = 0, voters = '', removed = '' WHERE revision > 0";
+    /**
+     * A row with this suffix and revision 0 shows that the cluster has had several members. It outlasts the record. No
+     * cluster name contains a colon.
+     */
+    private static final String SHARED_SUFFIX = ":shared";
 
-    private static final String COUNT_EXPIRED = "SELECT count(*) FROM cluster_record WHERE name = ? AND revision = 0";
+    private static final String MARK_SHARED = "INSERT OR IGNORE INTO cluster_record VALUES (?, 0, 0, '', '')";
+    private static final String COUNT_ROWS = "SELECT count(*) FROM cluster_record WHERE name = ?";
+    private static final String EXPIRE = "DELETE FROM cluster_record WHERE revision > 0";
 
     private final OpenJournalFile store;
     private final String clusterName;
@@ -99,6 +103,9 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
                     next.clusterId(),
                     NodeListFormat.format(next.voters()),
                     NodeListFormat.format(next.out()));
+            if (next.voters().size() > 1) {
+                db.update(MARK_SHARED, clusterName + SHARED_SUFFIX);
+            }
             return next;
         });
     }
@@ -115,7 +122,9 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
 
     @Override
     public CompletionStage<Boolean> hasRecordExpired() {
-        return store.write(db -> db.queryLong(HAS_TABLE) > 0 && db.queryLong(COUNT_EXPIRED, clusterName) > 0);
+        return store.write(db -> db.queryLong(HAS_TABLE) > 0
+                && db.queryLong(COUNT_ROWS, clusterName) == 0
+                && db.queryLong(COUNT_ROWS, clusterName + SHARED_SUFFIX) > 0);
     }
 
     private ClusterRecord readRecord(JournalConnection db) throws SQLException {

@@ -9,6 +9,7 @@ import dev.muster.membership.Witness;
 import dev.muster.persistence.WitnessContract;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.apache.pekko.actor.ActorSystem;
@@ -64,9 +65,29 @@ class SqliteWitnessTest extends WitnessContract {
 
         try (SqliteWitness next = new SqliteWitness(file, "shop")) {
             assertThat(next.read()).succeedsWithin(SOON).isEqualTo(ClusterRecord.NONE);
-            assertThat(next.hasRecordExpired()).succeedsWithin(SOON).isEqualTo(true);
             assertThat(next.replace(first)).succeedsWithin(SOON).isEqualTo(first);
-            assertThat(next.hasRecordExpired()).succeedsWithin(SOON).isEqualTo(false);
         }
+    }
+
+    /** Otherwise, seeds that each have their own file would each form a cluster. */
+    @Test
+    void an_expired_record_counts_only_once_several_nodes_have_shared_the_file() {
+        SqliteSettings file = SqliteSettings.of(folder.resolve("journal.db"));
+        List<NodeId> nodes = List.of(new NodeId("10.0.0.1", 25520, 1), new NodeId("10.0.0.1", 25521, 2));
+        List<Boolean> hasExpired = new ArrayList<>();
+
+        for (int size : new int[] {1, 2, 1}) {
+            try (SqliteWitness running = new SqliteWitness(file, "shop")) {
+                ClusterRecord record = ClusterRecord.NONE.next(7, new TreeSet<>(nodes.subList(0, size)), List.of());
+                assertThat(running.replace(record)).succeedsWithin(SOON).isEqualTo(record);
+                assertThat(running.hasRecordExpired()).succeedsWithin(SOON).isEqualTo(false);
+            }
+            SqliteFile.check(file.file());
+            try (SqliteWitness next = new SqliteWitness(file, "shop")) {
+                hasExpired.add(next.hasRecordExpired().toCompletableFuture().join());
+            }
+        }
+
+        assertThat(hasExpired).containsExactly(false, true, true);
     }
 }

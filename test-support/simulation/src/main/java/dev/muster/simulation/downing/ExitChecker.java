@@ -15,9 +15,7 @@ import java.util.Set;
 
 /**
  * Checks that no node stops without a cause in the faults. A node may be removed only if it had a broken link or was
- * slower than another node. It may exit only if it was removed, or was cut off from the majority of its members or
- * of the recorded voters, or joined a cluster whose members were all leaving.
- * Slowness that all nodes share is no cause, and neither is a stranger.
+ * slower than another node. It may exit only if it was removed, or could not reach a quorum of its members or a majority of the recorded voters. Slowness that all nodes share is no cause, and neither is a stranger.
  */
 final class ExitChecker {
     /** How long after a fault its consequences may follow, not counting pauses of all nodes. */
@@ -78,9 +76,9 @@ final class ExitChecker {
             onGossip(node);
             GossipModel gossip = node.daemon.gossip();
             long reachedNodes = reached;
-            boolean haveAllLeft = gossip.members() != 0 && gossip.memberMaskIn(Phase.UP) == 0;
-            if (haveAllLeft
-                    || lacksMajority(reached, gossip.members())
+            int upAndReached = Long.bitCount(reached & gossip.memberMaskIn(Phase.UP));
+            boolean lacksQuorum = gossip.members() != 0 && upAndReached <= Long.bitCount(gossip.members() & ~reached);
+            if (lacksQuorum
                     || upMembersSeen.getOrDefault(node.nodeIndex, Set.of()).stream()
                             .anyMatch(up -> lacksMajority(reachedNodes, up))
                     || lacksMajority(reached, voters)) {
@@ -114,11 +112,21 @@ final class ExitChecker {
         ClusterRecord record = world.recordStore.record();
         boolean isRemoved = world.checker.isFencedOrRemoved(node.nodeIndex)
                 || record.clusterId() != node.clusterId()
-                || record.out().contains(world.nodeTable.nodeId(node.nodeIndex));
+                || record.out().contains(world.nodeTable.nodeId(node.nodeIndex))
+                || isUnknownToItsCluster(node);
         if (!isRemoved && !node.hasAskedToLeave() && !isRecent(cutOffNanos[node.nodeIndex])) {
             throw new DowningViolationException("node " + node.nodeIndex + " was neither removed nor cut off, but "
                     + reason + "; " + record + world.runningNodes());
         }
+    }
+
+    /** A join is lost if the member that accepted it dies before it gossips. */
+    private boolean isUnknownToItsCluster(SimulatedDowningNode node) {
+        List<SimulatedDowningNode> serving = world.runningNodes().stream()
+                .filter(SimulatedDowningNode::hasLease)
+                .toList();
+        return !serving.isEmpty()
+                && serving.stream().noneMatch(other -> other.daemon.gossip().isMember(node.nodeIndex));
     }
 
     /** Returns how many times a node has downed another. */

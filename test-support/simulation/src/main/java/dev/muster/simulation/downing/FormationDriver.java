@@ -132,6 +132,7 @@ final class FormationDriver implements FormationOutput.Handler {
     private void reportPeers(SortedMap<NodeId, AdvertisedState> peerStates) {
         if (!peerStates.equals(reportedPeers)) {
             reportedPeers = new TreeMap<>(peerStates);
+            node.setLeaselessPeers(AdvertisedState.findLeaseless(peerStates));
             execute(protocol.onPeersChanged(node.localClockNanos(), reportedPeers));
         }
     }

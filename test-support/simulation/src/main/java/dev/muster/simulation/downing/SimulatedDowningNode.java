@@ -10,6 +10,7 @@ import dev.muster.membership.lease.DowningStateMachine;
 import dev.muster.simulation.downing.SimulatedFrame.PekkoMessage;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -247,6 +248,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (downing.livenessConnectionTargets().contains(world.nodeTable.nodeId(other))) {
             execute(downing.onConnectionClosed(localClockNanos(), world.nodeTable.nodeId(other)));
         }
+    }
+
+    void setLeaselessPeers(Set<NodeId> peers) {
+        downing.setLeaselessPeers(peers);
     }
 
     void onExitReported(NodeId node) {

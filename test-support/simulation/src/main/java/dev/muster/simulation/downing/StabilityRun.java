@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
  *
  * <p>Besides the safety checks of every run, {@link ExitChecker} must find a cause for each node that stops, and the
  * cluster must serve again within {@link #MAX_RECOVERY} after the faults. In some seeds a link then breaks for good,
- * which may cost only one removal.
+ * which may cost only one removal, or one node stays too slow for a lease, and must be removed.
  */
 public final class StabilityRun {
     /** The time from the end of the faults until all nodes are members with a lease, and serve every shard. */
@@ -138,8 +138,11 @@ public final class StabilityRun {
             runFor(STEP_NANOS);
             recoveryNanos += STEP_NANOS;
         }
-        if (size > 2 && random.nextInt(8) == 0) {
+        int ending = size > 2 ? random.nextInt(8) : -1;
+        if (ending == 0) {
             breakLinkForGood();
+        } else if (ending == 1) {
+            slowOneNodeForGood();
         }
     }
 
@@ -173,6 +176,21 @@ public final class StabilityRun {
         runFor(40 * SECOND);
         if (exitChecker.removalCount() > removalCount) {
             throw new DowningViolationException("one broken link has caused a second removal" + world.runningNodes());
+        }
+    }
+
+    private void slowOneNodeForGood() {
+        List<SimulatedDowningNode> running = world.runningNodes();
+        SimulatedDowningNode slow = running.get(random.nextInt(running.size()));
+        faultLog.add(world.network.nowNanos() / 1e9 + " s: lasting delay to " + slow.name);
+        LinkFaults delayed = world.network.defaultLinkFaults().withDelay(Delay.between(3_200_000_000L, 3_200_300_000L));
+        running.forEach(other -> world.network.setFaults(other.name, slow.name, delayed));
+        starvedNodes = BitMasks.of(slow.nodeIndex);
+        for (long waitedNanos = 0; !world.checker.isFencedOrRemoved(slow.nodeIndex); waitedNanos += SECOND) {
+            if (waitedNanos > 50 * SECOND) {
+                throw new DowningViolationException("a slow node keeps its shards" + world.runningNodes());
+            }
+            runFor(SECOND);
         }
     }
 

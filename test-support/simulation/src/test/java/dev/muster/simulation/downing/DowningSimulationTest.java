@@ -123,6 +123,7 @@ class DowningSimulationTest {
                 "CONFIRM_RECORD",
                 "LATE_VOTES_COUNT",
                 "LATE_NODES_WAIT",
+                "LEASELESS_MEMBERS_GO",
                 "ASK_THE_REST",
                 "SMALL_CLUSTERS_ASK_ALL"
             })

@@ -30,7 +30,7 @@ class StabilitySimulationTest {
 
     /** These seeds stop the cluster in rare ways, such as with a crash before the first vote of a new voter. */
     @ParameterizedTest
-    @ValueSource(longs = {596, 603, 1949, 2090, 2360})
+    @ValueSource(longs = {596, 603, 1949, 2090, 2360, 6562})
     void the_cluster_is_stable_in_rare_orders_of_events(long seed) {
         requireStable(LongStream.of(seed));
     }
@@ -48,7 +48,11 @@ class StabilitySimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"LATE_VOTES_COUNT, 24, neither removed nor cut off", "LATE_NODES_WAIT, 98, although it was healthy"})
+    @CsvSource({
+        "LATE_VOTES_COUNT, 24, neither removed nor cut off",
+        "LATE_NODES_WAIT, 98, although it was healthy",
+        "LEASELESS_MEMBERS_GO, 15, keeps its shards"
+    })
     void the_simulation_detects_a_disabled_rule_of_downing(DowningRule rule, long firstSeed, String violation) {
         assertThat(findViolation(firstSeed, Set.of(), Set.of(rule))).contains(violation);
     }
