@@ -34,7 +34,9 @@ final class StrangerFilter {
 
     /** Returns whether a reported stranger is a live member of the given cluster. */
     boolean hasReportedMemberOf(long clusterId) {
-        return reported.stream().map(peers::get).anyMatch(peer -> peer != null && peer.isMemberOf(clusterId));
+        return reported.stream()
+                .map(node -> peers.get(node))
+                .anyMatch(peer -> peer != null && peer.isMemberOf(clusterId));
     }
 
     /**

@@ -246,8 +246,9 @@ public final class ClusterJoiner {
     }
 
     private void requireCompatible(List<NodeId> members) {
-        List<NodeId> strangers =
-                members.stream().filter(handshake.strangers()::containsKey).toList();
+        List<NodeId> strangers = members.stream()
+                .filter(handshake.strangers().keySet()::contains)
+                .toList();
         if (!strangers.isEmpty()) {
             throw new StrangerException(strangers);
         }

@@ -244,8 +244,8 @@ public final class StabilityRun {
     }
 
     private void reuseAddress() {
-        SimulatedStranger.Kind kind =
-                SimulatedStranger.Kind.values()[random.nextInt(SimulatedStranger.Kind.values().length)];
+        List<SimulatedStranger.Kind> kinds = List.of(SimulatedStranger.Kind.values());
+        SimulatedStranger.Kind kind = kinds.get(random.nextInt(kinds.size()));
         at(random.nextLong(CHAOS_NANOS), "a stranger takes an address: " + kind, () -> platform.reuseAddress(kind));
     }
 
