@@ -14,7 +14,9 @@ import java.nio.channels.SocketChannel;
 final class SocketRelay {
     private SocketRelay() {}
 
-    /** Forwards a TCP port to a Unix domain socket until standard input ends. The arguments are the port and the path. */
+    /**
+     * Forwards a TCP port to a Unix domain socket until standard input ends. The arguments are the port and the path.
+     */
     public static void main(String[] arguments) throws IOException {
         start(new InetSocketAddress(Integer.parseInt(arguments[0])), UnixDomainSocketAddress.of(arguments[1]));
         System.out.println("listening");

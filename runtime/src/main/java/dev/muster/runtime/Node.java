@@ -588,7 +588,8 @@ public final class Node implements AutoCloseable {
         /**
          * Sets how many contact points must be present to form a new cluster, 0 to 1000. Choose more than half of the
          * nodes that start together, so that a second cluster cannot form. The default, 0, means a majority of the
-         * seeds, or 1 with {@link #discoverByStore}; discovery by DNS or file needs an explicit number. Also set by {@code muster.initial-nodes}.
+         * seeds, or 1 with {@link #discoverByStore}; discovery by DNS or file needs an explicit number. Also set by
+         * {@code muster.initial-nodes}.
          */
         public Builder initialNodes(int count) {
             return set("muster.initial-nodes", count);

@@ -7,12 +7,14 @@ import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +49,31 @@ class ClusterIdentityTest {
         String url = PostgresqlServer.shared().createDatabase();
 
         requireRestartAlone(() -> shop().postgresql(url).discoverByStore().initialNodes(2));
+    }
+
+    @Test
+    void a_seed_with_a_copy_of_the_store_keeps_a_node_from_forming_a_second_cluster() throws IOException {
+        Path original = folder.resolve("original");
+        Path copy = Files.createDirectory(folder.resolve("copy"));
+        requireRestartAlone(() -> shop().data(original).discoverByStore().initialNodes(2));
+        try (Stream<Path> files = Files.list(original)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Files.copy(file, copy.resolve(file.getFileName()));
+            }
+        }
+        int port;
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+
+        try (Node first = shop().data(original).start()) {
+            Node.Builder second = shop().data(copy)
+                    .port(port)
+                    .seeds(first.membership().self().node().address(), "127.0.0.1:" + port)
+                    .initialNodes(2);
+
+            assertThatThrownBy(second::start).hasMessageContaining("one of them is a copy of the other");
+        }
     }
 
     private static void requireRestartAlone(Supplier<Node.Builder> builder) {

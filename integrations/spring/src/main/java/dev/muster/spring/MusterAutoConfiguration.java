@@ -37,8 +37,9 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.core.env.Environment;
 
 /**
- * Auto-configuration that starts a {@link Node} from the application's entity and {@link View} beans, its {@code muster.*} properties
- * and its {@link NodeCustomizer} beans. No node is created if the application defines its own {@code Node} bean.
+ * Auto-configuration that starts a {@link Node} from the application's entity and {@link View} beans, its
+ * {@code muster.*} properties and its {@link NodeCustomizer} beans. No node is created if the application defines its
+ * own {@code Node} bean.
  *
  * <p>The cluster name defaults to {@code spring.application.name}. Customizers take precedence over properties. When
  * the context closes, the node leaves the cluster after the web server has stopped. Spring Boot's liveness and

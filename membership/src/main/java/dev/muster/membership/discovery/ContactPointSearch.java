@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 
-/** Maintains the set of addresses at which the failure detector searches for other nodes: the contact points from the
+/**
+ * Maintains the set of addresses at which the failure detector searches for other nodes: the contact points from the
  * latest lookup, and the voters in the cluster record. An address stays for {@link #FORMER_CONTACT_LIFETIME} after it
  * was last found, which bridges a wrong lookup, and is then forgotten, because another node may get it. Not thread
  * safe.

@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a node from joining until it can serve. The joiner sends a query to the members, and this class implements
+/**
+ * Keeps a node from joining until it can serve. The joiner sends a query to the members, and this class implements
  * both sides of that exchange.
  *
  * <p>Every live member must reply. A node with a broken link to one of them would get shards that the member cannot
- * reach, until one of the two is removed. Replies state the number of live members, because the joiner may not have
- * heard of them all yet.
+ * reach, until one of the two is removed. A member that has a lease must reply within about a lease period, or the
+ * joiner would get none. Replies state the number of live members, because the joiner may not have heard of them all
+ * yet.
  *
  * <p>The joiner's <i>predecessor</i>, an earlier node at the same address, must no longer be a member. Pekko downs the
  * predecessor as soon as it receives such a join, without a quorum and without waiting for a lease. A cloned machine
@@ -38,6 +40,7 @@ final class AdmissionCheck {
 
     private final NavigableSet<NodeId> exitedPredecessors = new TreeSet<>();
     private final boolean mustReachAll;
+    private final long maxRoundTripNanos;
 
     /** The members that have replied, each with its latest count of live members. */
     private final Map<NodeId, Integer> memberCounts = new HashMap<>();
@@ -48,7 +51,8 @@ final class AdmissionCheck {
     private @Nullable NodeId predecessor;
     private long nextQueryNanos;
 
-    AdmissionCheck(NodeId self, FormationView view, boolean mustReachAll, long nowNanos) {
+    AdmissionCheck(NodeId self, FormationView view, boolean mustReachAll, long maxRoundTripNanos, long nowNanos) {
+        this.maxRoundTripNanos = maxRoundTripNanos;
         this.mustReachAll = mustReachAll;
         this.self = self;
         this.view = view;
@@ -87,7 +91,7 @@ final class AdmissionCheck {
                 for (NodeId exited : exitedPredecessors) {
                     outputs.add(new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, exited)));
                 }
-                outputs.add(new FormationOutput.Send(member, new FormationMessage.AddressQuery(clusterId)));
+                outputs.add(new FormationOutput.Send(member, new FormationMessage.AddressQuery(clusterId, nowNanos)));
             }
         }
         return false;
@@ -104,7 +108,13 @@ final class AdmissionCheck {
                 .toList();
     }
 
-    void onReply(NodeId from, FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
+    void onReply(long nowNanos, NodeId from, FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
+        if (mustReachAll
+                && reply.queryNanos() != 0
+                && nowNanos - reply.queryNanos() >= maxRoundTripNanos
+                && view.hasLease(from)) {
+            return;
+        }
         memberCounts.put(from, reply.memberCount());
         if (reply.holder().equals(self)) {
             admittingClusterId = reply.attemptId();
@@ -137,11 +147,13 @@ final class AdmissionCheck {
         }
     }
 
-    FormationMessage.AddressReply reply(long clusterId, NodeId joiner, Set<NodeId> members, boolean hasStore) {
+    FormationMessage.AddressReply reply(
+            FormationMessage.AddressQuery query, NodeId joiner, Set<NodeId> members, boolean hasStore) {
+        long clusterId = query.attemptId();
         int otherCount = (int)
                 answeringMembersOf(clusterId).stream().filter(members::contains).count();
         return new FormationMessage.AddressReply(
-                clusterId, findAddressHolder(joiner, members, hasStore), otherCount + 1);
+                clusterId, findAddressHolder(joiner, members, hasStore), otherCount + 1, query.sentNanos());
     }
 
     /**

@@ -142,7 +142,8 @@ public record AdvertisedState(
         return isMember() && clusterId == otherClusterId;
     }
 
-    /** Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, one for
+    /**
+     * Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, one for
      * {@link #checksAddresses}, eight for the store id and one for {@link #isRecorded}. Trailing fields that are 0 are
      * omitted.
      */

@@ -6,8 +6,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The source from which a node discovers its contact points: a fixed list of seeds, a DNS name, a file or the store. For a Muster
- * {@code Node}, the setting {@code muster.discovery.method} selects it, and the default is {@code seeds}.
+ * The source from which a node discovers its contact points: a fixed list of seeds, a DNS name, a file or the store.
+ * For a Muster {@code Node}, the setting {@code muster.discovery.method} selects it, and the default is {@code seeds}.
  */
 public sealed interface ContactSource {
     /**

@@ -17,7 +17,8 @@ public final class ContactSourceReader {
     private ContactSourceReader() {}
 
     /**
-     * Returns the contact points of a list or a file. Returns an empty set for any other source, and for a file that cannot be read.
+     * Returns the contact points of a list or a file. Returns an empty set for any other source, and for a file that
+     * cannot be read.
      */
     public static SortedSet<ContactPoint> readStaticContacts(ContactSource source) {
         try {

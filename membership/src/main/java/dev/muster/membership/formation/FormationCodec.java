@@ -68,9 +68,12 @@ public final class FormationCodec {
         } else if (message instanceof FormationMessage.Confirm confirm) {
             writeHeader(frame, CONFIRM, confirm);
         } else if (message instanceof FormationMessage.AddressQuery query) {
-            writeHeader(frame, ADDRESS_QUERY, query);
+            writeHeader(frame, ADDRESS_QUERY, query).writeFixed64(query.sentNanos());
         } else if (message instanceof FormationMessage.AddressReply reply) {
-            writeHeader(frame, ADDRESS_REPLY, reply).writeNode(reply.holder()).writeVarint(reply.memberCount());
+            writeHeader(frame, ADDRESS_REPLY, reply)
+                    .writeNode(reply.holder())
+                    .writeVarint(reply.memberCount())
+                    .writeFixed64(reply.queryNanos());
         } else if (message instanceof FormationMessage.ExitProof proof) {
             writeHeader(frame, EXIT_PROOF, proof).writeNode(proof.node());
         } else {
@@ -120,12 +123,14 @@ public final class FormationCodec {
             case RELEASE -> new FormationMessage.Release(attempt);
             case INVITE -> new FormationMessage.Invite(attempt);
             case CONFIRM -> new FormationMessage.Confirm(attempt);
-            case ADDRESS_QUERY -> new FormationMessage.AddressQuery(attempt);
+            case ADDRESS_QUERY ->
+                new FormationMessage.AddressQuery(attempt, frame.remaining() > 0 ? frame.readFixed64() : 0);
             case ADDRESS_REPLY ->
                 new FormationMessage.AddressReply(
                         attempt,
                         frame.readNode(),
-                        frame.remaining() > 0 ? (int) frame.readVarintAtMost(Integer.MAX_VALUE) : 0);
+                        frame.remaining() > 0 ? (int) frame.readVarintAtMost(Integer.MAX_VALUE) : 0,
+                        frame.remaining() > 0 ? frame.readFixed64() : 0);
             case EXIT_PROOF -> new FormationMessage.ExitProof(attempt, frame.readNode());
             default -> throw new MalformedFrameException("kind must be between 1 and 9, was " + kind);
         };

@@ -102,8 +102,12 @@ public sealed interface FormationMessage {
         }
     }
 
-    /** Asks a member whether an earlier node at the sender's address is still a member. The id is the cluster's. */
-    record AddressQuery(long attemptId) implements FormationMessage {}
+    /**
+     * Asks a member whether an earlier node at the sender's address is still a member. The id is the cluster's.
+     *
+     * @param sentNanos the time on the sender's clock, or 0 if its release does not report that
+     */
+    record AddressQuery(long attemptId, long sentNanos) implements FormationMessage {}
 
     /**
      * The reply to an {@link AddressQuery}.
@@ -111,8 +115,9 @@ public sealed interface FormationMessage {
      * @param holder the member that has the address, or the asking node itself if it may join
      * @param memberCount the number of live members that answer such queries, as the sender sees them and including
      *     the sender; 0 if its release does not report that
+     * @param queryNanos the time in the query, or 0 if the sender's release does not return it
      */
-    record AddressReply(long attemptId, NodeId holder, int memberCount) implements FormationMessage {}
+    record AddressReply(long attemptId, NodeId holder, int memberCount, long queryNanos) implements FormationMessage {}
 
     /** Reports that the sender has proof of the exit of {@code node}, a member of the cluster with this id. */
     record ExitProof(long attemptId, NodeId node) implements FormationMessage {}

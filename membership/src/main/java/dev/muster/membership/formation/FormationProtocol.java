@@ -105,8 +105,12 @@ public final class FormationProtocol {
         this.view = new FormationView(self, nowNanos);
         this.candidate = new FormationCandidate(startTime, settings, random, recordedCluster, this.disabledRules);
         this.voter = new FormationVoter(self, settings, this.disabledRules);
-        this.admissionCheck =
-                new AdmissionCheck(self, view, !disabledRules.contains(FormationRule.REACH_ALL), nowNanos);
+        this.admissionCheck = new AdmissionCheck(
+                self,
+                view,
+                !disabledRules.contains(FormationRule.REACH_ALL),
+                maxLeaseDuration == null ? Long.MAX_VALUE : maxLeaseDuration.toNanos() * 3 / 4,
+                nowNanos);
         this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, admissionCheck);
         this.confirmWithinNanos = settings.confirmWithin().toNanos();
         boolean isNeverYoung = settings.initialNodes() == 1 || disabledRules.contains(FormationRule.YOUNG_RUNS);
@@ -115,7 +119,8 @@ public final class FormationProtocol {
         this.nextTickNanos = nowNanos;
     }
 
-    /** Makes joiners pass the {@link AdmissionCheck}. Call this before the first input.
+    /**
+     * Makes joiners pass the {@link AdmissionCheck}. Call this before the first input.
      *
      * @param isLeaseEnforced whether node leases are enforced. Any other downing relies on Pekko to remove a restarted
      *     member
@@ -131,7 +136,6 @@ public final class FormationProtocol {
     }
 
     /**
-     *
      * Handles timeouts and retransmissions. Call it at or after {@link #nextTickNanos}; an earlier call is harmless.
      */
     public List<FormationOutput> tick(long nowNanos) {
@@ -286,7 +290,7 @@ public final class FormationProtocol {
         } else if (message instanceof FormationMessage.AddressQuery query) {
             onAddressQuery(from, query, outputs);
         } else if (message instanceof FormationMessage.AddressReply reply) {
-            admissionCheck.onReply(from, reply, outputs);
+            admissionCheck.onReply(nowNanos, from, reply, outputs);
             sendExitProofs(List.of(from), outputs);
         } else if (message instanceof FormationMessage.ExitProof proof) {
             recordedCluster.onExitProved(proof.node());
@@ -321,8 +325,7 @@ public final class FormationProtocol {
     private void onAddressQuery(NodeId from, FormationMessage.AddressQuery query, List<FormationOutput> outputs) {
         if (stage == FormationStage.MEMBER && query.attemptId() == target.clusterId() && !members.isEmpty()) {
             boolean hasStore = recordedCluster.isRecordKept() || isClusterRecorded;
-            outputs.add(
-                    new FormationOutput.Send(from, admissionCheck.reply(query.attemptId(), from, members, hasStore)));
+            outputs.add(new FormationOutput.Send(from, admissionCheck.reply(query, from, members, hasStore)));
         }
     }
 

@@ -13,7 +13,8 @@ import java.time.Duration;
  * @param initialNodes the number of nodes that must vote before a cluster is formed, and must join it before it is
  *     confirmed; from 1 to 1000, set by {@code muster.initial-nodes}. Two clusters cannot form as long as this is more
  *     than half of the nodes that can vote. With 1, the contact point with the lowest address forms a cluster by
- *     itself. The default for a list is a majority of the list, and for the store it is 1; other sources have no default
+ *     itself. The default for a list is a majority of the list, and for the store it is 1; other sources have no
+ *     default
  * @param stableFor how long the contact points, and the set of live nodes among them, must stay unchanged before a node
  *     requests votes. It must not be negative, and should exceed the time that gossip takes to reach all nodes. The
  *     presets use 1 s (local), 3 s (lan) and 5 s (wan)

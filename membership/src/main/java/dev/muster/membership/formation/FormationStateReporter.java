@@ -119,7 +119,7 @@ final class FormationStateReporter {
             return "is waiting to join until the live members [" + FormationAttempt.formatAddresses(silent)
                     + "] answer it; if this lasts, repair the link between "
                     + view.self().address()
-                    + " and those members, in both directions";
+                    + " and those members, which is broken or slow in at least one direction";
         }
         return target.joinNodes().isEmpty()
                 ? "is asking the members of its cluster whether it may join"

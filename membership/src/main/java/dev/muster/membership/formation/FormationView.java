@@ -260,4 +260,10 @@ final class FormationView {
         }
         return fallback;
     }
+
+    /** Returns whether a live peer advertises that it has a lease. */
+    boolean hasLease(NodeId peer) {
+        AdvertisedState state = peers.get(peer);
+        return state != null && state.lease() == AdvertisedState.LeaseStatus.VALID;
+    }
 }

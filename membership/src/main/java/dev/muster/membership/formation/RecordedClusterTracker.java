@@ -263,7 +263,8 @@ final class RecordedClusterTracker {
 
     /**
      * Returns the number of votes needed for a new cluster: {@code initialNodes}, or half of the previous cluster's
-     * voters (rounded up) if that is less, or one if they have all left. The lower number is safe because the store lets only one cluster form.
+     * voters (rounded up) if that is less, or one if they have all left. The lower number is safe because the store
+     * lets only one cluster form.
      */
     int quorumSize(int initialNodes) {
         return previousVoterCount == 0 ? initialNodes : Math.min(initialNodes, (previousVoterCount + 1) / 2);

@@ -366,13 +366,14 @@ final class ClusterRecordUpdater {
         return record.next(record.clusterId(), record.voters(), record.out());
     }
 
-    /** A voter that has not voted yet counts as answering, or the record of a crashed cluster could never be replaced. */
+    /**
+     * A voter that has not voted yet counts as answering, or the record of a crashed cluster could never be replaced.
+     */
     private boolean areAllAnswering(SortedSet<NodeId> voters) {
         return Collections.disjoint(voters, unansweringMembers);
     }
 
     /**
-     *
      * Returns how long this node leaves a stale record to the other members. Pekko publishes one gossip update as one
      * event per member, so a node can see itself become up before it sees a member that joined at the same time. The
      * extra lease period lets that event arrive, which keeps the member from being recorded as removed.

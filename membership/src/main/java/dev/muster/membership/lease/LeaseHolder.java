@@ -347,8 +347,9 @@ final class LeaseHolder {
     }
 
     /**
-     * Limits how long this node runs without a lease, and without votes from a quorum, before it downs itself. The limit is {@code give-up-after} if the
-     * node sees that it is on the losing side, and at least ten lease periods otherwise.
+     * Limits how long this node runs without a lease, and without votes from a quorum, before it downs itself. The
+     * limit is {@code give-up-after} if the node sees that it is on the losing side, and at least ten lease periods
+     * otherwise.
      *
      * <p>The second limit is needed because a removed node is never readmitted and may never be notified: the members
      * that removed it send it nothing, and members that joined later have no record of it. Time during which this

@@ -249,7 +249,8 @@ final class RecordedVoters {
 
     /**
      * Returns whether every write of a shard coordinator has reached one of {@code survivors}. Otherwise, the next
-     * coordinator could allocate a shard that a survivor is already hosting. Even half of the voters can be too few, if they remain of an earlier eviction.
+     * coordinator could allocate a shard that a survivor is already hosting. Even half of the voters can be too few, if
+     * they remain of an earlier eviction.
      */
     private boolean includesAllocationReplica(SortedSet<NodeId> survivors, Census census) {
         int members = census.possible().size();

@@ -43,8 +43,8 @@ final class PacketHandler {
     }
 
     /**
-     * Counts a packet as a sign that this node is connected, unless it is from a stranger. Of a stranger's gossip, keeps
-     * only its own state, which shows that it has taken over its address.
+     * Counts a packet as a sign that this node is connected, unless it is from a stranger. Of a stranger's gossip,
+     * keeps only its own state, which shows that it has taken over its address.
      */
     private Packet screen(long nowNanos, Packet packet) {
         for (MemberState update : packet.gossip()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -18,9 +19,12 @@ class AdmissionCheckTest {
     private static final NodeId PREDECESSOR = new NodeId("b", 1, 2);
     private static final NodeId JOINER = new NodeId("b", 1, 3);
 
+    private static final long MAX_ROUND_TRIP = 3_000_000_000L;
+
     private final FormationView view = new FormationView(JOINER, 0);
-    private final AdmissionCheck joiner = new AdmissionCheck(JOINER, view, true, 0);
-    private final AdmissionCheck member = new AdmissionCheck(MEMBER, new FormationView(MEMBER, 0), true, 0);
+    private final AdmissionCheck joiner = new AdmissionCheck(JOINER, view, true, MAX_ROUND_TRIP, 0);
+    private final AdmissionCheck member =
+            new AdmissionCheck(MEMBER, new FormationView(MEMBER, 0), true, MAX_ROUND_TRIP, 0);
     private final SortedSet<NodeId> members = new TreeSet<>(List.of(MEMBER, PREDECESSOR));
     private final List<FormationOutput> outputs = new ArrayList<>();
 
@@ -37,18 +41,32 @@ class AdmissionCheckTest {
 
         assertThat(askMember(true)).isFalse();
         assertThat(joiner.silentMembersOf(CLUSTER)).containsExactly(other);
-        joiner.onReply(other, new FormationMessage.AddressReply(CLUSTER, JOINER, 2), outputs);
+        joiner.onReply(0, other, new FormationMessage.AddressReply(CLUSTER, JOINER, 2, 0), outputs);
         assertThat(askMember(true)).isTrue();
+    }
+
+    @Test
+    void a_late_reply_counts_only_if_the_member_has_no_lease_either() {
+        FormationMessage.AddressReply reply = new FormationMessage.AddressReply(CLUSTER, JOINER, 1, 1);
+        for (AdvertisedState.LeaseStatus lease :
+                List.of(AdvertisedState.LeaseStatus.VALID, AdvertisedState.LeaseStatus.NONE)) {
+            AdvertisedState state = new AdvertisedState(AdvertisedState.Kind.MEMBER, CLUSTER, lease, true, 0, false);
+            view.updatePeers(0, new TreeMap<>(Map.of(MEMBER, state)));
+
+            joiner.onReply(1 + MAX_ROUND_TRIP, MEMBER, reply, outputs);
+
+            assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isEqualTo(lease == AdvertisedState.LeaseStatus.NONE);
+        }
     }
 
     @Test
     void a_node_waits_for_a_live_member_that_it_has_not_heard_of() {
         seeMember(true);
 
-        joiner.onReply(MEMBER, new FormationMessage.AddressReply(CLUSTER, JOINER, 2), outputs);
+        joiner.onReply(0, MEMBER, new FormationMessage.AddressReply(CLUSTER, JOINER, 2, 0), outputs);
 
         assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isFalse();
-        assertThat(outputs).contains(new FormationOutput.Send(MEMBER, new FormationMessage.AddressQuery(CLUSTER)));
+        assertThat(outputs).contains(new FormationOutput.Send(MEMBER, new FormationMessage.AddressQuery(CLUSTER, 0)));
     }
 
     @Test
@@ -108,7 +126,7 @@ class AdmissionCheckTest {
         NodeId earlier = new NodeId("b", 1, 1);
 
         for (NodeId holder : List.of(earlier, PREDECESSOR, earlier, PREDECESSOR)) {
-            joiner.onReply(MEMBER, new FormationMessage.AddressReply(CLUSTER, holder, 1), outputs);
+            joiner.onReply(0, MEMBER, new FormationMessage.AddressReply(CLUSTER, holder, 1, 0), outputs);
         }
 
         assertThat(outputs)
@@ -132,7 +150,11 @@ class AdmissionCheckTest {
     }
 
     private boolean askMember(boolean hasStore) {
-        joiner.onReply(MEMBER, member.reply(CLUSTER, JOINER, members, hasStore), outputs);
+        joiner.onReply(
+                0,
+                MEMBER,
+                member.reply(new FormationMessage.AddressQuery(CLUSTER, 0), JOINER, members, hasStore),
+                outputs);
         return joiner.checkOrAsk(0, CLUSTER, outputs);
     }
 }

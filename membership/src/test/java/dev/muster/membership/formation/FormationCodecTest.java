@@ -116,10 +116,11 @@ class FormationCodecTest {
     @Test
     void an_address_reply_of_an_earlier_version_has_no_member_count() {
         NodeId node = new NodeId("a", 1, 2);
-        byte[] bytes = CODEC.encode(new FormationCodec.Packet(node, new FormationMessage.AddressReply(3, node, 5)));
+        byte[] bytes = CODEC.encode(new FormationCodec.Packet(node, new FormationMessage.AddressReply(3, node, 5, 0)));
 
-        assertThat(CODEC.decode(Arrays.copyOf(bytes, bytes.length - 1)).message())
-                .isEqualTo(new FormationMessage.AddressReply(3, node, 0));
+        assertThat(CODEC.decode(Arrays.copyOf(bytes, bytes.length - 1 - Long.BYTES))
+                        .message())
+                .isEqualTo(new FormationMessage.AddressReply(3, node, 0, 0));
     }
 
     private static List<FormationMessage> messages() {
@@ -136,8 +137,8 @@ class FormationCodecTest {
         messages.add(new FormationMessage.Confirm(3));
         NodeId other = new NodeId("other", 1, 2);
         messages.addAll(List.of(
-                new FormationMessage.AddressQuery(3),
-                new FormationMessage.AddressReply(3, other, 1_000),
+                new FormationMessage.AddressQuery(3, -7),
+                new FormationMessage.AddressReply(3, other, 1_000, -7),
                 new FormationMessage.ExitProof(3, other)));
         return messages;
     }

@@ -460,8 +460,8 @@ class FormationProtocolTest {
                 new FormationMessage.Rejection(1, FormationMessage.RejectionReason.FORMER_MEMBER, B),
                 new FormationMessage.Release(1),
                 new FormationMessage.Invite(1),
-                new FormationMessage.AddressQuery(3),
-                new FormationMessage.AddressReply(3, B, 1),
+                new FormationMessage.AddressQuery(3, -7),
+                new FormationMessage.AddressReply(3, B, 1, 0),
                 new FormationMessage.ExitProof(3, B),
                 new FormationMessage.Confirm(1));
         assertThat(all.stream().map(FormationMessage::getClass).collect(Collectors.toSet()))

@@ -130,8 +130,9 @@ public final class ClusterJoiner {
                         .strangers()
                         .forEach((node, reason) -> formation.strangerLog().warnOnce(node.contactPoint(), reason));
                 if (hasOnlyStrangersAsSeeds(self, formationSettings, formation)) {
-                    throw new StartFailure(
-                            handshake.strangers().values().iterator().next());
+                    throw new StartFailure(handshake
+                            .findCopyOfStore()
+                            .orElse(handshake.strangers().values().iterator().next()));
                 }
                 if (dissolved.isDone()) {
                     throw new JoinDeadline.ClusterDissolvedException(dissolved.join());
@@ -178,6 +179,12 @@ public final class ClusterJoiner {
         }
         ClusterRecord record = formation.record().orElse(ClusterRecord.NONE);
         SortedSet<ContactPoint> others = new TreeSet<>(formation.contacts());
+        // Seeds with copies of one store are meant to be one cluster, and each would form its own.
+        if (record.voters().isEmpty()
+                && formationSettings.initialNodes() > 1
+                && handshake.findCopyOfStore().isPresent()) {
+            return true;
+        }
         boolean mayFormAlone =
                 others.remove(self.contactPoint()) && (formationSettings.initialNodes() == 1 || record.revision() > 0);
         record.voters().forEach(voter -> others.add(voter.contactPoint()));

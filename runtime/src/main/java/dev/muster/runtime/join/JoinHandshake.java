@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -46,6 +47,7 @@ final class JoinHandshake {
     private final Set<NodeId> responded = new ConcurrentSkipListSet<>();
     private final Set<NodeId> unverified = new ConcurrentSkipListSet<>();
     private final SortedMap<NodeId, String> strangers = new ConcurrentSkipListMap<>();
+    private final Set<NodeId> nodesWithCopy = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
 
@@ -81,7 +83,8 @@ final class JoinHandshake {
         return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
     }
 
-    /** Checks that a member is not too old to be joined.
+    /**
+     * Checks that a member is not too old to be joined.
      *
      * @return a stage that always completes normally
      */
@@ -105,6 +108,11 @@ final class JoinHandshake {
             Optional<String> otherCluster =
                     JoinCompatibility.findOtherCluster(address, localResponse, remote, journalVerifier.remedy());
             if (otherCluster.isPresent()) {
+                String journalId = localResponse.journalIdentity().id();
+                if (!journalId.isEmpty()
+                        && journalId.equals(remote.journalIdentity().id())) {
+                    nodesWithCopy.add(contact);
+                }
                 strangers.put(contact, otherCluster.get());
                 return;
             }
@@ -138,6 +146,14 @@ final class JoinHandshake {
     /** Returns a live view of the strangers that have responded, each with what gives it away. */
     SortedMap<NodeId, String> strangers() {
         return Collections.unmodifiableSortedMap(strangers);
+    }
+
+    /** Returns what gives away a stranger whose store is a copy of this node's, if one has responded. */
+    Optional<String> findCopyOfStore() {
+        return nodesWithCopy.stream()
+                .map(node -> strangers.get(node))
+                .filter(Objects::nonNull)
+                .findFirst();
     }
 
     /** Returns whether any node of this cluster has sent a conclusive response. */

@@ -31,7 +31,7 @@ final class ReadinessChecks {
                 "lease",
                 () -> node.lease().isValid()
                         ? Optional.empty()
-                        : Optional.of("this node has no lease, because too few members can reach it"));
+                        : Optional.of("this node has no lease, because too few members can reach it in time"));
         readiness.require(
                 "entities",
                 () -> node.sharding().isReady()

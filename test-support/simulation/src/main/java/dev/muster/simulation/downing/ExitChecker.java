@@ -15,7 +15,8 @@ import java.util.Set;
 
 /**
  * Checks that no node stops without a cause in the faults. A node may be removed only if it had a broken link or was
- * slower than another node. It may exit only if it was removed, or could not reach a quorum of its members or a majority of the recorded voters. Slowness that all nodes share is no cause, and neither is a stranger.
+ * slower than another node. It may exit only if it was removed, or could not reach a quorum of its members or a
+ * majority of the recorded voters. Slowness that all nodes share is no cause, and neither is a stranger.
  */
 final class ExitChecker {
     /** How long after a fault its consequences may follow, not counting pauses of all nodes. */

@@ -83,7 +83,7 @@ final class SimulatedStranger {
                     FormationDriver.CODEC.decode(encoded.bytes().array());
             if (packet.message() instanceof FormationMessage.AddressQuery) {
                 byte[] reply = FormationDriver.CODEC.encode(new FormationCodec.Packet(
-                        self, new FormationMessage.AddressReply(CLUSTER_ID, packet.from(), 0)));
+                        self, new FormationMessage.AddressReply(CLUSTER_ID, packet.from(), 0, 0)));
                 network.send(
                         self.host(), packet.from().host(), new SimulatedFrame.FormationPacket(ByteBuffer.wrap(reply)));
             }

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
  *
  * <p>Besides the safety checks of every run, {@link ExitChecker} must find a cause for each node that stops, and the
  * cluster must serve again within {@link #MAX_RECOVERY} after the faults. In some seeds a link then breaks for good,
- * which may cost only one removal, or one node stays too slow for a lease, and must be removed.
+ * which may cost only one removal, or one node stays too slow for a lease, and must be removed and stay outside.
  */
 public final class StabilityRun {
     /** The time from the end of the faults until all nodes are members with a lease, and serve every shard. */
@@ -191,6 +191,12 @@ public final class StabilityRun {
                 throw new DowningViolationException("a slow node keeps its shards" + world.runningNodes());
             }
             runFor(SECOND);
+        }
+        runFor(40 * SECOND);
+        if (world.runningNodes().stream()
+                .anyMatch(node ->
+                        node.name.equals(slow.name) && node.nodeIndex != slow.nodeIndex && node.daemon.isMember())) {
+            throw new DowningViolationException("a node has joined over a slow link" + world.runningNodes());
         }
     }
 
