@@ -47,6 +47,8 @@ public final class ClusterJoiner {
     /** Shorter than the timeout of the shutdown phase. */
     private static final Duration UP_BEFORE_LEAVING_TIMEOUT = Duration.ofSeconds(3);
 
+    private static final Duration SEED_ANSWER_TIMEOUT = Duration.ofSeconds(3);
+
     private final ActorSystem<?> system;
     private final NodeSettings settings;
     private final JoinHandshake handshake;
@@ -130,9 +132,8 @@ public final class ClusterJoiner {
                         .strangers()
                         .forEach((node, reason) -> formation.strangerLog().warnOnce(node.contactPoint(), reason));
                 if (hasOnlyStrangersAsSeeds(self, formationSettings, formation)) {
-                    throw new StartFailure(handshake
-                            .findCopyOfStore()
-                            .orElse(handshake.strangers().values().iterator().next()));
+                    throw new StartFailure(
+                            handshake.strangers().values().iterator().next());
                 }
                 if (dissolved.isDone()) {
                     throw new JoinDeadline.ClusterDissolvedException(dissolved.join());
@@ -156,6 +157,7 @@ public final class ClusterJoiner {
                             .toList());
                 }
             }
+            requireNoCopyAmongSeeds(self, formationSettings);
             UpgradeGuard.requireNoOldMember(system.classicSystem());
             UpgradeGuard.start((ExtendedActorSystem) system.classicSystem());
         } catch (InterruptedException e) {
@@ -163,6 +165,27 @@ public final class ClusterJoiner {
             throw new StartFailure("the start was interrupted while the node waited to be up", e);
         } finally {
             isFinished = true;
+        }
+    }
+
+    /**
+     * Gives the other seeds time to answer a node that has formed a cluster alone, as its store allows after a clean stop.
+     * Seeds with copies of that store are meant to be one cluster, and would each form their own.
+     */
+    private void requireNoCopyAmongSeeds(NodeId self, FormationSettings formation) throws InterruptedException {
+        if (formation.initialNodes() == 1 || !(formation.source() instanceof ContactSource.Listed)) {
+            return;
+        }
+        List<NodeId> seeds = withoutSelf(seedsOrSelf(settings.network(), self.contactPoint()), self).stream()
+                .map(ContactPoint::anyRun)
+                .toList();
+        long deadlineNanos = System.nanoTime() + SEED_ANSWER_TIMEOUT.toNanos();
+        while (Cluster.get(system).state().members().size() == 1 && System.nanoTime() - deadlineNanos < 0) {
+            sendHellos(seeds).toCompletableFuture().join();
+            handshake.findCopyOfStore().ifPresent(reason -> {
+                throw new StartFailure(reason);
+            });
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
@@ -179,12 +202,6 @@ public final class ClusterJoiner {
         }
         ClusterRecord record = formation.record().orElse(ClusterRecord.NONE);
         SortedSet<ContactPoint> others = new TreeSet<>(formation.contacts());
-        // Seeds with copies of one store are meant to be one cluster, and each would form its own.
-        if (record.voters().isEmpty()
-                && formationSettings.initialNodes() > 1
-                && handshake.findCopyOfStore().isPresent()) {
-            return true;
-        }
         boolean mayFormAlone =
                 others.remove(self.contactPoint()) && (formationSettings.initialNodes() == 1 || record.revision() > 0);
         record.voters().forEach(voter -> others.add(voter.contactPoint()));
