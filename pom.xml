@@ -438,6 +438,7 @@
             <failOnWarnings>true</failOnWarnings>
             <!-- The packages that are marked @Internal. InternalPackagesTest keeps this list complete. -->
             <excludePackageNames>dev.muster.crdt.element,
+              dev.muster.crdt.handover,
               dev.muster.crdt.keyspace,
               dev.muster.crdt.presence,
               dev.muster.crdt.replication,

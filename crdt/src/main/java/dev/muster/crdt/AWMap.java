@@ -32,7 +32,7 @@ public record AWMap(Shard shard, Key key) {
     public boolean contains(String field) {
         boolean[] isPresent = {false};
         forEachValueFrom(field, store -> {
-            boolean isSame = fieldNameOf(store.key()).equals(field);
+            boolean isSame = !field.isEmpty() && fieldNameOf(store.key()).equals(field);
             isPresent[0] |= isSame && isThere(shard, store);
             return isSame && !isPresent[0];
         });

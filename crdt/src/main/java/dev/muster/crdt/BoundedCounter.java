@@ -5,6 +5,8 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.causal.WriteHistory;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -305,6 +307,41 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         Account balanced =
                 new Account(merged.added, merged.removed, merged.received + missing, merged.given, merged.released);
         return shard.written(replica, writes.key(), balanced.encode(), replaced);
+    }
+
+    /**
+     * Returns the delta that adds what a stopped replica has added and subtracted, under the dot of its last account.
+     * No replica may take over accounts of this counter concurrently.
+     *
+     * <p>The replica's rights are released, unless it gave some away that this node has not seen. Its recipient may
+     * have spent those, so they stay frozen with the rest.
+     */
+    public Delta handedOver(WriteHistory history) {
+        Write last = history.last();
+        Write live = writes.latest().get(last.replica());
+        Write counted = live != null ? live : history.lastCounted(shard.context());
+        Account before = counted == null ? Account.EMPTY : Account.decode(counted.content());
+        Account after = Account.decode(last.content());
+        long added = after.added - before.added;
+        long removed = after.removed - before.removed;
+        Account previous = Account.EMPTY;
+        for (WriteHistory.Version version : history.versions()) {
+            Account current = Account.decode(version.write().content());
+            if (version.origin() == WriteHistory.Origin.TAKEOVER
+                    && (counted == null || version.write().sequence() > counted.sequence())) {
+                added -= current.added - previous.added;
+                removed -= current.removed - previous.removed;
+            }
+            previous = current;
+        }
+        boolean hasUnseenGifts = after.given.entrySet().stream()
+                .anyMatch(gift -> gift.getValue() > before.given.getOrDefault(gift.getKey(), 0L));
+        long returned = Math.max(0, -removed);
+        Account account = (live == null ? Account.EMPTY : before)
+                .withAdded(added + returned)
+                .withRemoved(removed + returned)
+                .withReleased(hasUnseenGifts ? List.of() : List.of(last.replica()));
+        return last.withContent(account.encode(), history.earlierDots().union(writes.dotsBy(last.replica())));
     }
 
     private Delta writeAccount(SortedMap<Long, Account> accounts, long replica, Account account) {

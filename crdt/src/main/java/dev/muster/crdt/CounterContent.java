@@ -101,6 +101,10 @@ sealed interface CounterContent {
         return decoded instanceof Reset || (decoded instanceof Total total && !total.takeovers.isEmpty());
     }
 
+    static boolean isReset(byte[] content) {
+        return new FrameReader(content, VERSION).readVarint() == RESET;
+    }
+
     byte[] encode();
 
     static CounterContent decode(byte[] content) {

@@ -5,15 +5,22 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.durable.DurableLog;
 import dev.muster.crdt.durable.DurableLogClient;
+import dev.muster.crdt.handover.HandOver;
+import dev.muster.crdt.handover.HandOverCourier;
+import dev.muster.crdt.handover.HandOverPlaces;
+import dev.muster.crdt.handover.HandOverSetup;
 import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.crdt.presence.PresenceTopics;
+import dev.muster.crdt.replication.DataTransfers;
 import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.crdt.replication.MemberRoles;
 import dev.muster.crdt.replication.ReplicationStats;
 import dev.muster.crdt.replication.ReplicatorActor;
 import dev.muster.membership.Membership;
+import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
@@ -29,6 +36,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -76,7 +84,21 @@ public final class Crdts implements Values, AutoCloseable {
      */
     private static final Duration FINAL_FLUSH_TIMEOUT = Duration.ofSeconds(4);
 
+    /** How long a leaving node waits for another member to have its data. The shutdown phase must allow for it. */
+    private static final Duration LEAVE_TRANSFER_TIMEOUT = Duration.ofSeconds(10);
+
     private final CrdtStore store;
+    private final DurableKeyPrefixes durablePrefixes;
+    private final HandOverPlaces places;
+    private final HandOverCourier courier;
+    private final Set<CompletableFuture<Void>> pendingTransfers = ConcurrentHashMap.newKeySet();
+
+    /** Completes when replication has stopped and the unacknowledged writes have been handed over. */
+    private final CompletableFuture<Done> handedOver;
+
+    /** The number of this node's writes that its last flush has stored. */
+    private volatile long storedWriteCount;
+
     private final @Nullable DurableLogClient log;
     private final NodeThreads threads;
 
@@ -93,10 +115,16 @@ public final class Crdts implements Values, AutoCloseable {
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private Crdts(
-            ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
+            ActorSystem<?> system,
+            Membership membership,
+            CrdtSettings settings,
+            @Nullable DurableLog durableLog,
+            HandOverPlaces places) {
         NodeId self = membership.self().node();
         Cluster cluster = Cluster.get(system);
-        if (DurableKeyPrefixes.fromRoles(cluster.getSelfRoles()).isEmpty() != (durableLog == null)) {
+        this.places = places;
+        this.durablePrefixes = DurableKeyPrefixes.fromRoles(cluster.getSelfRoles());
+        if (durablePrefixes.isEmpty() != (durableLog == null)) {
             throw new IllegalArgumentException(
                     "A node must have both a durable log and durable-key roles, or neither; its roles were "
                             + cluster.getSelfRoles());
@@ -127,8 +155,16 @@ public final class Crdts implements Values, AutoCloseable {
                 system.terminate();
             }
         });
-        this.membershipSubscription =
-                membership.subscribe(event -> actor.tell(new ReplicatorActor.MembershipChanged(event)));
+        this.courier = new HandOverCourier(places, store, durablePrefixes, this::awaitDataSafe, threads);
+        this.membershipSubscription = membership.subscribe(event -> {
+            actor.tell(new ReplicatorActor.MembershipChanged(event));
+            if (event instanceof MembershipEvent.Up && event.node().equals(self)) {
+                courier.onSelfUp();
+            } else if (event instanceof MembershipEvent.Removed) {
+                courier.onMemberRemoved();
+            }
+        });
+        this.handedOver = stopped.thenApplyAsync(done -> handOver(), timeoutExecutor);
     }
 
     private static Map<NodeId, Set<String>> readMemberRoles(Cluster cluster) {
@@ -167,18 +203,23 @@ public final class Crdts implements Values, AutoCloseable {
     /** Creates the instance and registers the coordinated shutdown tasks that flush and stop it. */
     private static Crdts createAndRegisterShutdown(
             ActorSystem<?> system, Membership membership, CrdtSettings settings, @Nullable DurableLog durableLog) {
-        Crdts node = new Crdts(system, membership, settings, durableLog);
+        Crdts node = new Crdts(
+                system,
+                membership,
+                settings,
+                durableLog,
+                HandOverSetup.of(system).places());
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
         // Flush while the node is still Up, so that it can become the log writer if the other members are stopping too.
         shutdown.addTask(
                 CoordinatedShutdown.PhaseServiceStop(),
                 "muster-durable-keys",
-                () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.flushDurableWrites());
+                () -> isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : node.prepareToLeave());
         // Do not stop in an earlier phase, because entities can write while they passivate.
         shutdown.addTask(
                 CoordinatedShutdown.PhaseClusterLeave(),
                 "muster-replicated-data",
-                () -> node.stopOnClusterLeave(shutdown));
+                () -> node.stopReplication(isDowned(shutdown)));
         return node;
     }
 
@@ -194,7 +235,46 @@ public final class Crdts implements Values, AutoCloseable {
         List<String> roles = new ArrayList<>(
                 DurableKeyPrefixes.parse("muster.durable-keys", durableKeys).toRoles());
         roles.add(MemberCapabilities.RELAY_ROLE);
+        roles.add(MemberCapabilities.CARETAKER_ROLE);
         return List.copyOf(roles);
+    }
+
+    /**
+     * Returns the Pekko cluster roles with which a node advertises the keys that expire.
+     *
+     * @param timesToLive the time to live of each prefix, which follows the rules of {@link #roles}
+     * @throws IllegalArgumentException if there are too many prefixes, or a prefix or a time is invalid
+     */
+    public static List<String> expiryRoles(Map<String, Duration> timesToLive) {
+        String setting = "muster.expiring-keys";
+        DurableKeyPrefixes.parse(setting, List.copyOf(timesToLive.keySet()));
+        return timesToLive.entrySet().stream()
+                .map(rule -> ExpiringPrefixes.toRole(
+                        rule.getKey().replace("*", ""),
+                        ExpiringPrefixes.requireValid("each time in " + setting, rule.getValue())))
+                .toList();
+    }
+
+    /**
+     * Returns a stage that completes once this node has the data of every reachable member. It fails with
+     * {@link LevelNotReached} on timeout. Call this method after the node has joined.
+     *
+     * @param timeout positive and at most 100 days
+     */
+    public CompletionStage<Void> received(Duration timeout) {
+        return transfer(DataTransfers.Goal.RECEIVED, timeout);
+    }
+
+    /**
+     * Returns one page of the top-level keys that have a value in this node's copy, in the order of
+     * {@link String#compareTo}.
+     *
+     * @param prefix the start of the keys, or an empty string for all
+     * @param after the last key of the previous page, or an empty string for the first page
+     * @param limit the size of the page, 1 to 10,000. A shorter page is the last
+     */
+    public List<String> keys(KeyKind kind, String prefix, String after, int limit) {
+        return KeyListing.list(store, kind, prefix, after, limit);
     }
 
     /**
@@ -340,24 +420,25 @@ public final class Crdts implements Values, AutoCloseable {
         return stats.snapshot();
     }
 
+    /** Returns a snapshot of this node's statistics about hand-overs. */
+    public HandOverMetrics handOverMetrics() {
+        return stats.handOverSnapshot();
+    }
+
     /**
-     * Stops replication gracefully. A node with durable keys first waits up to five seconds for its writes to be
-     * stored. The method then closes this node's presence sessions, sends each member the writes that it has not been
-     * sent yet, and stops when all have acknowledged them or after one second. That step blocks for at most two
-     * seconds. Each member is sent at most {@link CrdtSettings#bufferBytes} at a time, and unacknowledged data is
-     * resent.
+     * Stops replication gracefully. The method waits up to ten seconds until another member has all of this node's
+     * data, and up to four until its durable writes are stored. It then closes this node's presence sessions, and waits
+     * up to one second for all members to acknowledge the last writes. It hands over whatever they lack.
      *
-     * <p>A member may miss this node's last writes if it does not respond within the second or was more than one buffer
-     * behind. Writes that reached any other member still reach it eventually. After closing, handles keep their last
-     * values and accept writes, but those writes are not replicated.
+     * <p>After closing, handles keep their last values, and writes throw {@link IllegalStateException}.
      */
     @Override
     public void close() {
-        flushDurableWrites().toCompletableFuture().join();
-        // Twice the actor's own timeout, which it exceeds only if its thread is starved.
-        long timeoutMillis = 2 * ReplicatorActor.CLOSE_TIMEOUT.toMillis();
+        prepareToLeave().toCompletableFuture().join();
+        long timeoutMillis =
+                ReplicatorActor.CLOSE_TIMEOUT.plus(FINAL_FLUSH_TIMEOUT).toMillis();
         try {
-            stopReplication().get(timeoutMillis, TimeUnit.MILLISECONDS);
+            stopReplication(false).get(timeoutMillis, TimeUnit.MILLISECONDS);
         } catch (TimeoutException timedOut) {
             LOG.warn("Timed out waiting for CRDT replication to stop; it will stop with the actor system");
         } catch (InterruptedException interrupted) {
@@ -397,13 +478,31 @@ public final class Crdts implements Values, AutoCloseable {
         return promise;
     }
 
-    /**
-     * Stops replication like {@link #close}, but without blocking. The shutdown of a downed node does not wait for the
-     * result, because other members ignore its messages.
-     */
-    private CompletionStage<Done> stopOnClusterLeave(CoordinatedShutdown shutdown) {
-        CompletionStage<Done> ended = stopReplication();
-        return isDowned(shutdown) ? CompletableFuture.completedFuture(Done.done()) : ended;
+    /** Waits for data to move between this node and its peers. */
+    private CompletionStage<Void> transfer(DataTransfers.Goal goal, Duration timeout) {
+        CompletableFuture<Void> moved = this.<Void>sendRequest(
+                        promise -> new ReplicatorActor.Transfer(goal, timeout, promise), timeout)
+                .toCompletableFuture();
+        pendingTransfers.add(moved);
+        if (stopped.isDone()) {
+            failPendingTransfers();
+        }
+        return moved.whenComplete((done, failure) -> pendingTransfers.remove(moved));
+    }
+
+    private void failPendingTransfers() {
+        pendingTransfers.forEach(
+                moved -> moved.completeExceptionally(new IllegalStateException("CRDT replication has stopped")));
+    }
+
+    private boolean awaitDataSafe() {
+        return transfer(DataTransfers.Goal.HELD_BY_ALL, FINAL_FLUSH_TIMEOUT)
+                .thenCompose(held -> log == null
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : flush(Level.STORED, FINAL_FLUSH_TIMEOUT))
+                .handle((safe, failure) -> failure == null)
+                .toCompletableFuture()
+                .join();
     }
 
     private static boolean isDowned(CoordinatedShutdown shutdown) {
@@ -412,26 +511,60 @@ public final class Crdts implements Values, AutoCloseable {
                 .isPresent();
     }
 
+    private CompletionStage<Done> prepareToLeave() {
+        if (isClosed.get() || stopped.isDone()) {
+            return CompletableFuture.completedFuture(Done.done());
+        }
+        actor.tell(ReplicatorActor.Stopping.LEAVING);
+        return transfer(DataTransfers.Goal.HELD_BY_ONE, LEAVE_TRANSFER_TIMEOUT)
+                .handle((held, failure) -> {
+                    if (failure != null) {
+                        LOG.warn(
+                                "This node is stopping although no other member has confirmed that it has all replicated data");
+                    }
+                    return Done.done();
+                })
+                .thenCombine(flushDurableWrites(), (held, stored) -> held);
+    }
+
     private CompletionStage<Done> flushDurableWrites() {
-        if (log == null || isClosed.get() || !store.hasWritten()) {
+        long writeCount = store.writeCount();
+        if (log == null || writeCount == 0) {
             return CompletableFuture.completedFuture(Done.done());
         }
         return flush(Level.STORED, FINAL_FLUSH_TIMEOUT).handle((stored, failure) -> {
-            if (failure != null) {
+            if (failure == null) {
+                storedWriteCount = writeCount;
+            } else {
                 LOG.warn("This node is stopping without confirmation that its last writes to durable keys were stored");
             }
             return Done.done();
         });
     }
 
-    private CompletableFuture<Done> stopReplication() {
+    private CompletableFuture<Done> stopReplication(boolean isDowned) {
         if (isClosed.compareAndSet(false, true)) {
+            store.refuseUpdates();
             store.signalAllListeners();
-            membershipSubscription.close();
+            courier.close();
             topics.closeLocalSessions();
-            actor.tell(ReplicatorActor.Close.INSTANCE);
+            actor.tell(isDowned ? ReplicatorActor.Stopping.DOWNED : ReplicatorActor.Close.INSTANCE);
         }
-        return stopped;
+        return handedOver;
+    }
+
+    /** Runs after the replicator has stopped, for whatever reason. Blocks. */
+    private Done handOver() {
+        membershipSubscription.close();
+        courier.close();
+        failPendingTransfers();
+        HandOver handOver =
+                new HandOver(store.replica(), places.clusterId().getAsLong(), durablePrefixes, store.collectHandOver());
+        boolean isStored = log == null || stats.areWritesStored() || store.writeCount() == storedWriteCount;
+        if (!(stats.areWritesDelivered() && isStored) && handOver.writeCount() > 0 && !places.leave(handOver)) {
+            stats.addLostWrites(handOver.writeCount());
+        }
+        return Done.done();
     }
 
     private final class HandleReplication implements HandleContext.Replication {

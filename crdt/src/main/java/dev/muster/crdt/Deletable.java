@@ -1,5 +1,7 @@
 package dev.muster.crdt;
 
+import java.time.Duration;
+
 /** A replicated value that can be deleted as a whole. */
 public interface Deletable {
     /**
@@ -11,4 +13,21 @@ public interface Deletable {
      * may see a partially deleted value.
      */
     void delete();
+
+    /**
+     * Makes this top-level value expire: it is deleted on all nodes and in the store once nobody has written to it for
+     * the given time. The call counts as a write, and overrides the time of the key's prefix until the value is deleted
+     * or has expired.
+     *
+     * @param timeToLive 1 second to 3650 days
+     * @throws UnsupportedOperationException if the value is in a map
+     */
+    default void expireAfter(Duration timeToLive) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support expiry");
+    }
+
+    /** Keeps this top-level value until it is deleted, whatever {@link #expireAfter} or the key's prefix has set. */
+    default void neverExpire() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support expiry");
+    }
 }

@@ -33,9 +33,29 @@ public interface MapHandle extends Values, Replicated<Set<String>>, Deletable {
 
     /**
      * Calls the listener with the current field names and again whenever fields are added or removed. To follow the
-     * value of a field, subscribe to its own handle. Changes made during a call are coalesced into one further call.
-     * Calls are serial and run on Pekko's blocking dispatcher, so the listener may block. If it throws, the exception
-     * is logged and the subscription continues.
+     * values, subscribe to their {@link Entries}. Changes made during a call are coalesced into one further call. Calls
+     * are serial and run on Pekko's blocking dispatcher, so the listener may block. If it throws, the exception is
+     * logged and the subscription continues.
      */
     Subscription subscribe(Consumer<Set<String>> listener);
+
+    /** Returns the fields that are counters, including grow-only ones. */
+    default Entries<Long> counterEntries() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support entries");
+    }
+
+    /** Returns the fields that are last-writer-wins registers. */
+    default <T> Entries<T> registerEntries(Element<T> element) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support entries");
+    }
+
+    /** Returns the fields that are sets of any type, or multi-value registers. */
+    default <T> Entries<Set<T>> setEntries(Element<T> element) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support entries");
+    }
+
+    /** Returns the fields that are enabled flags of either type. */
+    default Entries<Boolean> flagEntries() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support entries");
+    }
 }

@@ -10,6 +10,7 @@ import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.causal.WriteHistory;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
@@ -153,6 +154,74 @@ public record PNCounter(Shard shard, DotStore writes) {
      */
     public static boolean isUnsettled(byte[] content) {
         return CounterContent.isUnsettled(content);
+    }
+
+    /** Returns whether the content is that of a reset or deletion, rather than of a total. */
+    public static boolean isReset(byte[] content) {
+        return CounterContent.isReset(content);
+    }
+
+    /** Returns the replicas whose additions the reset with this content has observed, but finds no total of. */
+    public List<Long> findReplicasMissedBy(byte[] content) {
+        DecodedWrites decoded = new DecodedWrites();
+        CausalContext observed = observedBy(content);
+        return observed.replicas().stream()
+                .filter(replica -> {
+                    DecodedWrites.ReplicaCount count = decoded.counts.get(replica);
+                    return count == null
+                            ? !decoded.counts.isEmpty() && shard.context().last(replica) > 0
+                            : count.total.baseline().sequence() > observed.last(replica);
+                })
+                .toList();
+    }
+
+    /** Returns the dots of the totals that the reset with this content has observed. */
+    public static CausalContext observedBy(byte[] content) {
+        CausalContext.Builder dots = new CausalContext.Builder();
+        if (CounterContent.decode(content) instanceof Reset reset) {
+            reset.observed().forEach((replica, marker) -> dots.add(replica, marker.sequence(), marker.sequence()));
+        }
+        return dots.build();
+    }
+
+    /**
+     * Returns the delta that adds the last total of a stopped replica, under that total's own dot. If an earlier total
+     * was taken over or deleted, it becomes the baseline. No replica may take over totals of this counter concurrently.
+     */
+    public Delta handedOver(WriteHistory history) {
+        Write last = history.last();
+        DecodedWrites decoded = new DecodedWrites();
+        DecodedWrites.ReplicaCount live = decoded.counts.get(last.replica());
+        Write counted = live == null ? history.lastCounted(shard.context()) : null;
+        long countedSequence = live != null ? live.sequence : counted != null ? counted.sequence() : 0;
+        Total total = (Total) CounterContent.decode(last.content());
+        Marker baseline = counted != null && countedSequence >= total.baseline().sequence()
+                ? new Marker(countedSequence, ((Total) CounterContent.decode(counted.content())).total())
+                : total.baseline();
+        CausalContext replaced = history.earlierDots().union(live == null ? CausalContext.EMPTY : live.dots);
+        List<Takeover> takeovers = new ArrayList<>();
+        for (Takeover takeover : total.takeovers()) {
+            DecodedWrites.ReplicaCount taken = decoded.counts.get(takeover.replica());
+            if (takeover.takeoverSequence() <= countedSequence) {
+                if (live != null) {
+                    takeovers.add(takeover);
+                }
+            } else if (taken != null && taken.sequence == takeover.last().sequence()) {
+                takeovers.add(takeover);
+                replaced = replaced.union(taken.dots);
+            } else {
+                // The remaining members have taken over or deleted the same total, so it must not count here too.
+                Marker reset = decoded.resets.get(last.replica());
+                long resetAmount =
+                        reset != null && reset.sequence() >= baseline.sequence() ? reset.total() : baseline.total();
+                baseline = new Marker(
+                        takeover.takeoverSequence(),
+                        resetAmount
+                                + takeover.last().total()
+                                - takeover.baseline().total());
+            }
+        }
+        return last.withContent(new Total(total.total(), baseline, takeovers).encode(), replaced);
     }
 
     /**

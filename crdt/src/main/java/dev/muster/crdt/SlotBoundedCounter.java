@@ -19,7 +19,7 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
 
     @Override
     public void add(long amount) {
-        store.write(
+        store.update(
                 slot.shardNumber(),
                 shard -> BoundedCounter.in(shard, slot.key()).added(store.replica(), amount));
     }
@@ -27,7 +27,7 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
     @Override
     public CompletionStage<Boolean> take(long amount, Duration timeout) {
         boolean[] isTaken = {false};
-        store.write(slot.shardNumber(), shard -> {
+        store.update(slot.shardNumber(), shard -> {
             Delta delta = BoundedCounter.in(shard, slot.key()).removed(store.replica(), amount);
             isTaken[0] = !delta.isEmpty();
             return delta;
@@ -38,7 +38,7 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
     @Override
     public long reclaim() {
         long[] rights = {0};
-        store.write(slot.shardNumber(), shard -> {
+        store.update(slot.shardNumber(), shard -> {
             BoundedCounter counter = BoundedCounter.in(shard, slot.key());
             rights[0] = store.settledReplicaIds().stream()
                     .mapToLong(counter::rights)

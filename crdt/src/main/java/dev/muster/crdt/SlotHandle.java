@@ -1,6 +1,7 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.Subscription;
@@ -33,6 +34,18 @@ interface SlotHandle<V> extends Replicated<V>, Deletable {
     @Override
     default void delete() {
         store().delete(slot().key());
+    }
+
+    @Override
+    default void expireAfter(Duration timeToLive) {
+        store().setTimeToLive(
+                        slot().key(),
+                        ExpiringPrefixes.requireValid("timeToLive", timeToLive).toMillis());
+    }
+
+    @Override
+    default void neverExpire() {
+        store().setTimeToLive(slot().key(), 0);
     }
 
     @Override

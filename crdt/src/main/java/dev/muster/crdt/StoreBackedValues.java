@@ -156,7 +156,7 @@ interface StoreBackedValues extends Values {
         @Override
         public void add(T value) {
             byte[] bytes = encodeElement(value);
-            store.write(slot.shardNumber(), shard -> setIn(shard).added(store.replica(), bytes));
+            store.update(slot.shardNumber(), shard -> setIn(shard).added(store.replica(), bytes));
         }
 
         @Override
@@ -172,7 +172,7 @@ interface StoreBackedValues extends Values {
         }
 
         private void removeEncoded(byte[] bytes) {
-            store.write(slot.shardNumber(), shard -> setIn(shard).removed(store.replica(), bytes));
+            store.update(slot.shardNumber(), shard -> setIn(shard).removed(store.replica(), bytes));
         }
 
         @Override
@@ -232,7 +232,7 @@ interface StoreBackedValues extends Values {
         @Override
         public void set(T value) {
             byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
-            store.write(slot.shardNumber(), shard -> {
+            store.update(slot.shardNumber(), shard -> {
                 LWWRegister register = LWWRegister.in(shard, slot.key());
                 return register.written(store.nextTimestampAfter(register.time()), store.replica(), bytes);
             });
@@ -262,7 +262,7 @@ interface StoreBackedValues extends Values {
         @Override
         public void set(T value) {
             byte[] bytes = CrdtStore.requireValidElement(key(), element.encode().apply(value));
-            store.write(
+            store.update(
                     slot.shardNumber(),
                     shard -> MVRegister.in(shard, slot.key()).written(store.replica(), bytes));
         }
@@ -289,12 +289,12 @@ interface StoreBackedValues extends Values {
             implements FlagHandle, SlotHandle<Boolean> {
         @Override
         public void enable() {
-            store.write(slot.shardNumber(), shard -> flagIn(shard).enabled(store.replica()));
+            store.update(slot.shardNumber(), shard -> flagIn(shard).enabled(store.replica()));
         }
 
         @Override
         public void disable() {
-            store.write(slot.shardNumber(), shard -> flagIn(shard).disabled(store.replica()));
+            store.update(slot.shardNumber(), shard -> flagIn(shard).disabled(store.replica()));
         }
 
         @Override
@@ -345,6 +345,28 @@ interface StoreBackedValues extends Values {
         @Override
         public Subscription subscribe(Consumer<Set<String>> listener) {
             return handleContext.subscribe(slot, this::fields, listener);
+        }
+
+        @Override
+        public Entries<Long> counterEntries() {
+            return new SlotEntries<>(slot, store, handleContext, SlotEntries::readCounter);
+        }
+
+        @Override
+        public <T> Entries<T> registerEntries(Element<T> element) {
+            return new SlotEntries<>(
+                    slot, store, handleContext, (shard, writes) -> SlotEntries.readRegister(shard, writes, element));
+        }
+
+        @Override
+        public <T> Entries<Set<T>> setEntries(Element<T> element) {
+            return new SlotEntries<>(
+                    slot, store, handleContext, (shard, writes) -> SlotEntries.readSet(shard, writes, element));
+        }
+
+        @Override
+        public Entries<Boolean> flagEntries() {
+            return new SlotEntries<>(slot, store, handleContext, SlotEntries::readFlag);
         }
 
         @Override

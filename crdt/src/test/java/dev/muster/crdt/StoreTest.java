@@ -16,6 +16,7 @@ import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.crdt.keyspace.WriteGate;
 import dev.muster.crdt.replication.Handles;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -184,7 +185,7 @@ class StoreTest {
     void a_counter_is_not_marked_dirty_before_it_is_enqueued() {
         CounterSlot[] counter = new CounterSlot[1];
         List<Long> queued = new ArrayList<>();
-        counter[0] = new CounterSlot(Handles.counter("c"), new HashSet<>(), 1, slot -> {
+        counter[0] = new CounterSlot(Handles.counter("c"), new HashSet<>(), 1, new WriteGate(), slot -> {
             queued.add(slot.value());
             if (slot.value() < 2) {
                 counter[0].add(1);

@@ -3,6 +3,7 @@ package dev.muster.runtime;
 import dev.muster.crdt.BoundedCounters;
 import dev.muster.crdt.Counters;
 import dev.muster.crdt.Flags;
+import dev.muster.crdt.KeyKind;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.Maps;
 import dev.muster.crdt.Presence;
@@ -57,6 +58,7 @@ import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -342,6 +344,17 @@ public final class Node implements AutoCloseable {
     }
 
     /**
+     * Returns one page of the top-level keys of replicated data that have a value in this node's copy, in sorted order.
+     *
+     * @param prefix the start of the keys, or an empty string for all
+     * @param after the last key of the previous page, or an empty string for the first page
+     * @param limit the size of the page, 1 to 10,000. A shorter page is the last
+     */
+    public List<String> keys(KeyKind kind, String prefix, String after, int limit) {
+        return components.crdts().keys(kind, prefix, after, limit);
+    }
+
+    /**
      * Returns the cluster-wide presence of a topic, which tracks sessions such as those of the users in a chat room.
      * Keep the returned object if you read it often, because it caches the decoded sessions.
      *
@@ -493,6 +506,8 @@ public final class Node implements AutoCloseable {
      * <p>A builder is not thread safe.
      */
     public static final class Builder {
+        private final List<String> expiringKeys = new ArrayList<>();
+
         static {
             BuilderAccess.install(Builder::declarations, (builder, changed) -> builder.declarations = changed);
         }
@@ -684,6 +699,19 @@ public final class Node implements AutoCloseable {
          */
         public Builder durableKeys(String... prefixes) {
             return set(NodeConfig.DURABLE_KEYS, List.of(prefixes));
+        }
+
+        /**
+         * Makes replicated data expire. A top-level key that starts with the prefix is deleted, on all nodes and in the
+         * store, once nobody has written to it for the given time. Call this once for each prefix, up to 64 times; the
+         * longest matching prefix applies. Also set by {@code muster.expiring-keys}.
+         *
+         * @param prefix 1 to 128 bytes; {@code *} matches all keys
+         * @param timeToLive 1 second to 3650 days
+         */
+        public Builder expiringKeys(String prefix, Duration timeToLive) {
+            expiringKeys.add(prefix + "=" + timeToLive.toMillis() + "ms");
+            return set(NodeConfig.EXPIRING_KEYS, List.copyOf(expiringKeys));
         }
 
         /**

@@ -112,13 +112,17 @@ public record Key(String name, Type type) implements Comparable<Key> {
      * same on every node and in every release.
      */
     public int shard() {
-        int end = name.indexOf(DIVIDER);
-        String topLevelName = end < 0 ? name : name.substring(0, end);
-        return (int) Fingerprint.of(topLevelName.getBytes(StandardCharsets.UTF_8)) & (SHARDS - 1);
+        return (int) Fingerprint.of(topLevelName().getBytes(StandardCharsets.UTF_8)) & (SHARDS - 1);
     }
 
     @Override
     public int compareTo(Key other) {
         return ORDER.compare(this, other);
+    }
+
+    /** Returns the name of the outermost map, or the whole name for a top-level key. */
+    public String topLevelName() {
+        int end = name.indexOf(DIVIDER);
+        return end < 0 ? name : name.substring(0, end);
     }
 }

@@ -262,7 +262,8 @@ public final class Shard {
         return editor.toShard();
     }
 
-    private void forEachReplacement(CausalContext dots, Predicate<Replacement> visitor) {
+    /** Passes the replacement records that have one of these dots to the visitor, until it returns false. */
+    public void forEachReplacement(CausalContext dots, Predicate<Replacement> visitor) {
         forEachWithDotIn(dots, replacements, Replacement::searchKey, Replacement::dot, visitor);
     }
 
@@ -294,8 +295,8 @@ public final class Shard {
         return replacements.isEmpty() ? null : replacements.find(Replacement.searchKey(write.dot()));
     }
 
-    @Nullable
-    Write findWrite(Dot dot) {
+    /** Returns the live write with this dot, or null if there is none. */
+    public @Nullable Write findWrite(Dot dot) {
         return writes.find(Write.searchKey(dot));
     }
 

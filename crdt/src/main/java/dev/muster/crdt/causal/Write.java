@@ -2,6 +2,7 @@ package dev.muster.crdt.causal;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * An immutable write to a key, which is live until a later write replaces or removes it. The key's type defines the
@@ -87,6 +88,14 @@ public final class Write {
     @SuppressWarnings("ReferenceEquality") // The comparison is deliberately by identity.
     Write withSharedKey(Key shared) {
         return key == shared ? this : new Write(dot(), shared, content);
+    }
+
+    /** Returns the delta that makes this write with other content, and replaces the given dots. */
+    public Delta withContent(byte[] nextContent, CausalContext replaced) {
+        return new Delta(
+                List.of(new Write(dot(), key, nextContent)),
+                replaced.isEmpty() ? List.of() : List.of(new Replacement(dot(), replaced)),
+                CausalContext.EMPTY);
     }
 
     /** Returns the dot that identifies this write. */

@@ -76,7 +76,7 @@ public record DurableKeyPrefixes(SortedSet<String> all) {
         return all.containsAll(others.all);
     }
 
-    boolean matches(Key key) {
+    public boolean matches(Key key) {
         for (String prefix : all) {
             if (key.name().startsWith(prefix)) {
                 return key.type() != Key.Type.PRESENCE;

@@ -25,6 +25,7 @@ public final class LogCommitPlanner {
     private final Keyspace keyspace;
     private final Shard[] lastCompared = new Shard[Key.SHARDS];
     private final CausalContext[] storedContexts = new CausalContext[Key.SHARDS];
+    private final CausalContext[] coveredContexts = new CausalContext[Key.SHARDS];
     private DurableKeyPrefixes prefixes;
     /** The number of bytes that can still be appended before the next snapshot is due. */
     private long bytesUntilSnapshot;
@@ -37,6 +38,7 @@ public final class LogCommitPlanner {
         this.keyspace = keyspace;
         this.prefixes = replayed.prefixes();
         Arrays.fill(storedContexts, CausalContext.EMPTY);
+        Arrays.fill(coveredContexts, CausalContext.EMPTY);
     }
 
     /**
@@ -59,6 +61,8 @@ public final class LogCommitPlanner {
                         difference,
                         isSnapshot ? CausalContext.EMPTY : storedContexts[shardNumber],
                         current.context());
+            } else {
+                coveredContexts[shardNumber] = current.context();
             }
         }
         return commit.contexts().isEmpty() ? null : commit;
@@ -66,7 +70,10 @@ public final class LogCommitPlanner {
 
     /** Records that the most recent commit was stored. */
     public void onCommitted(LogCommit commit) {
-        commit.contexts().forEach((shardNumber, context) -> storedContexts[shardNumber] = context);
+        commit.contexts().forEach((shardNumber, context) -> {
+            storedContexts[shardNumber] = context;
+            coveredContexts[shardNumber] = context;
+        });
         prefixes = prefixes.union(commit.snapshotPrefixes());
         bytesUntilSnapshot = commit.isSnapshot()
                 ? Math.max(MIN_BYTES_BETWEEN_SNAPSHOTS, commit.sizeBytes())
@@ -81,5 +88,10 @@ public final class LogCommitPlanner {
     /** Returns the dots of the shard whose effect on durable keys is in the log. */
     public CausalContext storedContext(int shard) {
         return storedContexts[shard];
+    }
+
+    /** Returns the dots of the shard that are in the log or have no effect on durable keys. */
+    public CausalContext coveredContext(int shard) {
+        return coveredContexts[shard];
     }
 }

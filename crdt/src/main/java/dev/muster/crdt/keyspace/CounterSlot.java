@@ -14,6 +14,7 @@ import java.util.function.Consumer;
  */
 public final class CounterSlot extends KeySlot {
     private final long replica;
+    private final WriteGate gate;
     private final Consumer<CounterSlot> dirtyQueue;
     private final LongAdder localSum = new LongAdder();
     private volatile boolean isDirty;
@@ -24,18 +25,22 @@ public final class CounterSlot extends KeySlot {
     /** The counter's value in the shard, minus the flushed part of the local sum. */
     private volatile long baseValue;
 
-    public CounterSlot(Key key, Set<KeySlot> watchedSlots, long replica, Consumer<CounterSlot> dirtyQueue) {
+    public CounterSlot(
+            Key key, Set<KeySlot> watchedSlots, long replica, WriteGate gate, Consumer<CounterSlot> dirtyQueue) {
         super(key, watchedSlots);
         this.replica = replica;
+        this.gate = gate;
         this.dirtyQueue = dirtyQueue;
     }
 
     public void add(long amount) {
+        gate.requireOpen();
         if (amount != 0) {
             localSum.add(amount);
             if (!isDirty) {
                 markDirty();
             }
+            gate.requireUnsealed();
             signalListeners();
         }
     }

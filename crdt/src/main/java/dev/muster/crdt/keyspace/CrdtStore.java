@@ -13,8 +13,10 @@ import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.HybridTime;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.ShardHandOver;
 import dev.muster.crdt.causal.Write;
 import dev.muster.membership.wire.Unicode;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +68,7 @@ public final class CrdtStore implements Keyspace {
     private final Queue<CounterSlot> dirtyCounters = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Runnable> wakeUp = new AtomicReference<>();
     private volatile @Nullable SettledReplicas settled;
+    private final WriteGate gate = new WriteGate();
 
     /** The current state of one shard, with its lock. */
     private static final class ShardHolder {
@@ -76,6 +80,15 @@ public final class CrdtStore implements Keyspace {
 
         /** The lock is fair, so that waiting threads can run between the steps of a large operation. */
         private final ReentrantLock lock = new ReentrantLock(true);
+
+        private final UnacknowledgedWrites unacknowledged;
+
+        /** Written under the lock; see {@link Keyspace#shortestTimeToLiveMillis}. */
+        private volatile long shortestTimeToLiveMillis = Long.MAX_VALUE;
+
+        ShardHolder(long replica) {
+            this.unacknowledged = new UnacknowledgedWrites(replica);
+        }
 
         /**
          * Runs the action under the lock. It barges ahead of queued threads if the lock is free, which is much faster
@@ -111,7 +124,7 @@ public final class CrdtStore implements Keyspace {
         this.clock = clock;
         this.wallMillis = wallMillis;
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
-            holders.add(new ShardHolder());
+            holders.add(new ShardHolder(replica));
         }
     }
 
@@ -138,7 +151,7 @@ public final class CrdtStore implements Keyspace {
             requireNoOtherType(holder.shard, key);
             return slots.computeIfAbsent(key, k -> {
                 KeySlot slot = k.type().isCounter()
-                        ? new CounterSlot(k, watchedSlots, replica, this::onCounterDirty)
+                        ? new CounterSlot(k, watchedSlots, replica, gate, this::onCounterDirty)
                         : new KeySlot(k, watchedSlots);
                 slot.onShardUpdated(holder.shard);
                 return slot;
@@ -182,6 +195,63 @@ public final class CrdtStore implements Keyspace {
     /** Deletes a value by removing all its writes that this node has observed. */
     public void delete(Key key) {
         delete(key.shard(), shard -> ValueDeletion.ofKey(shard, key));
+        if (key.map() == null) {
+            update(
+                    key.shard(),
+                    shard -> shard.removed(
+                            replica,
+                            shard.key(HiddenKeys.timeToLive(key.name())).dots()));
+        }
+    }
+
+    /** Sets the time to live of a top-level key in milliseconds, or zero for a key that never expires. */
+    public void setTimeToLive(Key key, long millis) {
+        if (key.map() != null) {
+            throw new UnsupportedOperationException(
+                    "[" + key.field() + "] is a field of a map, and only top-level keys expire");
+        }
+        if (!HiddenKeys.canExpire(key.name())) {
+            throw new TooLarge("a key that expires", MAX_KEY_BYTES, MAX_KEY_BYTES - 1);
+        }
+        update(key.shard(), shard -> {
+            LWWRegister register = LWWRegister.in(shard, HiddenKeys.timeToLive(key.name()));
+            return register.written(
+                    nextTimestampAfter(register.time()),
+                    replica,
+                    ByteBuffer.allocate(Long.BYTES).putLong(millis).array());
+        });
+    }
+
+    /**
+     * Performs an application's write, like {@link #write}.
+     *
+     * @throws IllegalStateException if the node has stopped
+     */
+    public void update(int shardNumber, Function<Shard, Delta> mutator) {
+        write(shardNumber, shard -> {
+            gate.requireOpen();
+            return mutator.apply(shard);
+        });
+    }
+
+    /** Makes all further writes of the application fail. */
+    public void refuseUpdates() {
+        gate.close();
+    }
+
+    /** Returns this node's unacknowledged writes by shard. They include every write that returns normally. */
+    public SortedMap<Integer, ShardHandOver> collectHandOver() {
+        gate.seal();
+        flushCounters();
+        SortedMap<Integer, ShardHandOver> parts = new TreeMap<>();
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            ShardHolder holder = holders.get(shardNumber);
+            ShardHandOver part = holder.withLock(() -> holder.unacknowledged.toHandOver(holder.shard));
+            if (!part.dots().isEmpty()) {
+                parts.put(shardNumber, part);
+            }
+        }
+        return parts;
     }
 
     /**
@@ -189,10 +259,11 @@ public final class CrdtStore implements Keyspace {
      * threads can write between the steps.
      */
     public void delete(int shardNumber, Function<Shard, ValueDeletion> planner) {
+        gate.requireOpen();
         flushCounters();
         for (Function<Shard, Delta> step : planner.apply(shard(shardNumber)).toSteps(replica)) {
             holders.get(shardNumber).yieldToWaiters();
-            write(shardNumber, step);
+            update(shardNumber, step);
         }
     }
 
@@ -214,14 +285,14 @@ public final class CrdtStore implements Keyspace {
     /** Undoes all additions to the counter that this node has observed. */
     public void resetCounter(CounterSlot slot) {
         flushCounters();
-        write(slot.shardNumber(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
+        update(slot.shardNumber(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
     }
 
     /**
      * Ensures that all counter additions made before this call are in the shards, whether this thread or another one
      * writes them.
      */
-    private void flushCounters() {
+    public void flushCounters() {
         synchronized (dirtyCounters) {
             // Do not loop until the queue is empty: a busy counter is enqueued again before its write finishes.
             for (int remaining = dirtyCounters.size(); remaining > 0; remaining--) {
@@ -231,10 +302,12 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
-    /** Returns whether this node has ever written, including counter additions that were not flushed yet. */
-    public boolean hasWritten() {
+    /** Returns how many writes this node has made, after flushing the pending counter additions. */
+    public long writeCount() {
         flushCounters();
-        return holders.stream().anyMatch(holder -> holder.shard.context().last(replica) > 0);
+        return holders.stream()
+                .mapToLong(holder -> holder.shard.context().last(replica))
+                .sum();
     }
 
     /** Returns the timestamp for a write that overwrites a register value written at {@code replaced}. */
@@ -271,6 +344,7 @@ public final class CrdtStore implements Keyspace {
             if (delta.isEmpty()) {
                 return Set.of();
             }
+            holder.unacknowledged.onWrite(holder.shard, delta);
             Set<Key> changed = applyDelta(holder, delta);
             holder.isDirty = true;
             wakeReplicator();
@@ -297,7 +371,33 @@ public final class CrdtStore implements Keyspace {
     @Override
     public void dropReplacements(int shardNumber, CausalContext dots) {
         ShardHolder holder = holders.get(shardNumber);
-        holder.withLock(() -> holder.shard = holder.shard.withoutReplacementsIn(dots));
+        holder.withLock(() -> {
+            holder.unacknowledged.onDiscardingRecords(holder.shard, dots);
+            holder.shard = holder.shard.withoutReplacementsIn(dots);
+            return holder.shard;
+        });
+    }
+
+    @Override
+    public void acknowledge(int shardNumber, UnaryOperator<CausalContext> selector) {
+        ShardHolder holder = holders.get(shardNumber);
+        holder.withLock(() -> {
+            CausalContext dots = holder.unacknowledged.dotsIn(holder.shard);
+            if (!dots.isEmpty()) {
+                holder.unacknowledged.acknowledge(selector.apply(dots));
+            }
+            return dots;
+        });
+    }
+
+    @Override
+    public long shortestTimeToLiveMillis(int shardNumber) {
+        return holders.get(shardNumber).shortestTimeToLiveMillis;
+    }
+
+    @Override
+    public long wallMillis() {
+        return wallMillis.getAsLong();
     }
 
     @Override
@@ -352,6 +452,13 @@ public final class CrdtStore implements Keyspace {
     private Set<Key> applyDelta(ShardHolder holder, Delta delta) {
         Shard.Joined joined = holder.shard.join(delta);
         holder.shard = joined.shard();
+        for (Write write : delta.writes()) {
+            if (HiddenKeys.isExpiry(write.key())) {
+                long millis = write.key().type() == Key.Type.REGISTER ? HiddenKeys.millisIn(write) : 0;
+                holder.shortestTimeToLiveMillis =
+                        Math.min(holder.shortestTimeToLiveMillis, millis > 0 ? millis : Long.MAX_VALUE - 1);
+            }
+        }
         for (Key key : joined.changed()) {
             KeySlot slot = slots.get(key);
             if (slot != null) {

@@ -4,6 +4,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Shard;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** The replicator's view of a node's shards. A real node uses {@link CrdtStore}, and simulations use a plain list. */
 public interface Keyspace {
@@ -24,4 +25,16 @@ public interface Keyspace {
      * changes.
      */
     void setSettledReplicas(SettledReplicas settled);
+
+    /** Marks some of this node's unacknowledged writes to the shard, which the selector picks, as acknowledged. */
+    void acknowledge(int shardNumber, UnaryOperator<CausalContext> selector);
+
+    /**
+     * Returns the shortest time to live that any key of the shard was given. It is {@link Long#MAX_VALUE} only if the
+     * shard has never had a key that {@linkplain HiddenKeys#isExpiry concerns expiry}.
+     */
+    long shortestTimeToLiveMillis(int shardNumber);
+
+    /** Returns this node's wall clock time. */
+    long wallMillis();
 }

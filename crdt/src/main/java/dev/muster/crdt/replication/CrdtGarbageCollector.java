@@ -11,10 +11,14 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.keyspace.SettledReplicas;
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -51,9 +55,17 @@ final class CrdtGarbageCollector {
      */
     private static final int RETENTION_INTERVALS = 10;
 
+    /** More departed replicas than this do not wait for their takeover, which bounds the size of a counter. */
+    private static final int MAX_WAITING_REPLICAS = 32;
+
     private final NodeId self;
     private final Keyspace keyspace;
     private final long intervalNanos;
+    private final long takeoverDelayNanos;
+
+    /** When the counters of each departed replica may be taken over. Until then, a hand-over can still reset them. */
+    private final Map<Long, Long> takeoverAtNanos = new HashMap<>();
+
     private final int maxReplacements;
     private final SortedSet<Long> members = new TreeSet<>();
 
@@ -91,7 +103,8 @@ final class CrdtGarbageCollector {
 
     private @Nullable SettledReplicas settled;
 
-    CrdtGarbageCollector(NodeId self, Keyspace keyspace, CrdtSettings settings) {
+    CrdtGarbageCollector(NodeId self, Keyspace keyspace, CrdtSettings settings, Duration takeoverDelay) {
+        this.takeoverDelayNanos = takeoverDelay.toNanos();
         this.self = self;
         this.keyspace = keyspace;
         this.intervalNanos = settings.digestInterval().toNanos();
@@ -106,9 +119,12 @@ final class CrdtGarbageCollector {
         stableAtNanos = nowNanos + intervalNanos;
         areDeparturesFinal = false;
         Arrays.fill(lastHashedShards, null);
+        Set<Long> former = new TreeSet<>(members);
         members.clear();
         members.add(self.uid());
         neighbors.forEach(node -> members.add(node.uid()));
+        former.removeAll(members);
+        former.forEach(replica -> takeoverAtNanos.put(replica, nowNanos + takeoverDelayNanos));
         membersHash = members.stream().reduce(0L, Fingerprint::of);
         isFirstMember = neighbors.isEmpty() || self.compareTo(neighbors.first()) < 0;
     }
@@ -128,7 +144,7 @@ final class CrdtGarbageCollector {
      */
     SortedSet<Integer> tick(long nowNanos, Collection<Neighbor> neighbors, boolean isRetirementBlocked) {
         SortedSet<Integer> writtenShards = new TreeSet<>();
-        if (nowNanos - nextRunNanos >= 0) {
+        if (isDue(nowNanos)) {
             nextRunNanos = nowNanos + intervalNanos;
             dropUnneededReplacements(nowNanos, neighbors);
             long localHash = departedHash();
@@ -139,10 +155,19 @@ final class CrdtGarbageCollector {
             }
             if (areAllInSync) {
                 compactCounters(neighbors, writtenShards);
-                retireDepartedReplicas(neighbors, writtenShards);
+                retireDepartedReplicas(nowNanos, neighbors, writtenShards);
             }
         }
         return writtenShards;
+    }
+
+    boolean isDue(long nowNanos) {
+        return nowNanos - nextRunNanos >= 0;
+    }
+
+    /** Returns those of the dots that this node has had for at least a retention period. */
+    CausalContext retainedLongEnough(int shardNumber, CausalContext dots) {
+        return dots.intersect(expiredContexts.get(shardNumber));
     }
 
     /** Returns whether all neighbors report the same membership and departed replicas as this node. */
@@ -264,17 +289,53 @@ final class CrdtGarbageCollector {
         }
     }
 
-    private void retireDepartedReplicas(Collection<Neighbor> neighbors, SortedSet<Integer> written) {
+    private void retireDepartedReplicas(long nowNanos, Collection<Neighbor> neighbors, SortedSet<Integer> written) {
         for (int shardNumber = 0; isFirstMember && shardNumber < Key.SHARDS; shardNumber++) {
             Shard now = keyspace.shard(shardNumber);
             CausalContext departed = departedDots(now);
             SortedSet<Key> keys = new TreeSet<>();
-            now.forEachOwnedWrite(departed, write -> keys.add(write.key()));
+            now.forEachOwnedWrite(departed, write -> {
+                if (!write.key().type().isCounter()
+                        || nowNanos
+                                        - takeoverAtNanos.computeIfAbsent(
+                                                write.replica(), first -> nowNanos + takeoverDelayNanos)
+                                >= 0) {
+                    keys.add(write.key());
+                }
+            });
             if (!keys.isEmpty() && queryAndCheckConfirmed(neighbors, shardNumber, departed, now)) {
-                keys.forEach(key -> keyspace.write(key.shard(), shard -> retirementDelta(shard, key, departed)));
+                CausalContext due = departed.without(waitingReplicas(nowNanos));
+                keys.forEach(key -> keyspace.write(
+                        key.shard(),
+                        shard -> retirementDelta(shard, key, key.type().isCounter() ? due : departed)));
                 written.add(shardNumber);
             }
         }
+        waitingReplicas(nowNanos).stream()
+                .skip(MAX_WAITING_REPLICAS)
+                .forEach(replica -> takeoverAtNanos.put(replica, nowNanos));
+    }
+
+    /** Returns the departed replicas whose counters are not due for their takeover, the latest first. */
+    private List<Long> waitingReplicas(long nowNanos) {
+        return takeoverAtNanos.entrySet().stream()
+                .filter(entry -> entry.getValue() - nowNanos > 0)
+                .sorted(Comparator.comparingLong(entry -> nowNanos - entry.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Returns whether the totals of a departed replica may have been taken over. */
+    boolean mayHaveRetired(long nowNanos, long replica) {
+        Long atNanos = takeoverAtNanos.get(replica);
+        return !isFirstMember || atNanos == null || nowNanos - atNanos >= 0;
+    }
+
+    /** Returns whether another member retires departed replicas, and has work to do on this key. */
+    boolean mayBeRetiredByOther(Key key) {
+        Shard shard = keyspace.shard(key.shard());
+        return !isFirstMember
+                && !retirementDelta(shard, key, departedDots(shard)).isEmpty();
     }
 
     private static boolean queryAndCheckConfirmed(

@@ -20,6 +20,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -348,5 +349,22 @@ final class DurableKeyWriter {
 
     boolean isFinalCommitStored() {
         return !(state instanceof Writing) || contextsAtClose.isEmpty() || isStored(contextsAtClose);
+    }
+
+    /** Returns the dots without those that this node, as the log writer, has yet to store. */
+    CausalContext withoutUnstored(int shard, CausalContext dots) {
+        if (!isLogWriter()) {
+            return dots;
+        }
+        return state instanceof Writing writing
+                ? dots.intersect(writing.planner.coveredContext(shard))
+                : CausalContext.EMPTY;
+    }
+
+    /** Returns whether this node is the log writer, and has stored these dots of each shard. */
+    boolean hasStored(List<CausalContext> dots) {
+        return isLogWriter()
+                && IntStream.range(0, Key.SHARDS)
+                        .allMatch(shard -> dots.get(shard).equals(withoutUnstored(shard, dots.get(shard))));
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.durable.DurableKeyPrefixes;
+import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.membership.swim.MembershipView;
 import java.util.Collection;
 
@@ -8,15 +9,22 @@ import java.util.Collection;
  * The optional replication features of a member, as advertised in its cluster roles.
  *
  * @param durablePrefixes the prefixes of the keys that the member has configured as durable
+ * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
+ * @param isCaretaker whether the member can merge hand-overs and expire keys
  */
-public record MemberCapabilities(DurableKeyPrefixes durablePrefixes) {
+public record MemberCapabilities(
+        DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes, boolean isCaretaker) {
     /** Members of the previous release relay changes only if all members have this cluster role. */
     public static final String RELAY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "relays-data";
 
+    public static final String CARETAKER_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "merges-hand-overs";
+
     /** The capabilities assumed for a member during the short time before its roles are known. */
-    static final MemberCapabilities PRESUMED = new MemberCapabilities(DurableKeyPrefixes.NONE);
+    static final MemberCapabilities PRESUMED =
+            new MemberCapabilities(DurableKeyPrefixes.NONE, ExpiringPrefixes.NONE, true);
 
     public static MemberCapabilities fromRoles(Collection<String> roles) {
-        return new MemberCapabilities(DurableKeyPrefixes.fromRoles(roles));
+        return new MemberCapabilities(
+                DurableKeyPrefixes.fromRoles(roles), ExpiringPrefixes.fromRoles(roles), roles.contains(CARETAKER_ROLE));
     }
 }

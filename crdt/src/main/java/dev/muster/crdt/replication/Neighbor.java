@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,9 @@ final class Neighbor {
 
     /** Whether this node sends changes to the neighbor and runs anti-entropy with it; see {@link PeerOverlay}. */
     boolean isPeer;
+
+    boolean isUnreachable;
+    boolean isLeaving;
     /** The dots that the neighbor is known to have observed, by shard. */
     private final Map<Integer, CausalContext> seenByShard = new HashMap<>();
 
@@ -207,5 +211,15 @@ final class Neighbor {
             inFlightDots = inFlightDots.union(batch.contexts.getOrDefault(shard, CausalContext.EMPTY));
         }
         return inFlightDots;
+    }
+
+    /** Returns whether the neighbor is known to have these dots of each shard. */
+    boolean holds(List<CausalContext> dotsByShard) {
+        for (int shard = 0; shard < dotsByShard.size(); shard++) {
+            if (!dotsByShard.get(shard).leq(seenDots(shard))) {
+                return false;
+            }
+        }
+        return true;
     }
 }

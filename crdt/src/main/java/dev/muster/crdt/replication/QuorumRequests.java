@@ -90,12 +90,7 @@ final class QuorumRequests {
 
         @Override
         boolean isSatisfiedBy(Neighbor neighbor) {
-            for (int shard = 0; shard < localWrites.size(); shard++) {
-                if (!localWrites.get(shard).leq(neighbor.seenDots(shard))) {
-                    return false;
-                }
-            }
-            return true;
+            return neighbor.holds(localWrites);
         }
     }
 

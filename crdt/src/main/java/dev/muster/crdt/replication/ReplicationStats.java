@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.CrdtMetrics;
+import dev.muster.crdt.HandOverMetrics;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -12,7 +13,29 @@ public final class ReplicationStats {
     final LongAdder received = new LongAdder();
     final LongAdder malformed = new LongAdder();
     final LongAdder stray = new LongAdder();
+    final LongAdder mergedHandOvers = new LongAdder();
+    final LongAdder lostWrites = new LongAdder();
     volatile long bufferedBytes;
+    volatile boolean areWritesDelivered;
+    volatile boolean areWritesStored;
+
+    /** Returns whether the remaining members had all of this node's writes when the actor stopped. */
+    public boolean areWritesDelivered() {
+        return areWritesDelivered;
+    }
+
+    /** Returns whether the actor had stored all of this node's writes when it stopped. */
+    public boolean areWritesStored() {
+        return areWritesStored;
+    }
+
+    public void addLostWrites(int count) {
+        lostWrites.add(count);
+    }
+
+    public HandOverMetrics handOverSnapshot() {
+        return new HandOverMetrics(mergedHandOvers.sum(), lostWrites.sum());
+    }
 
     public CrdtMetrics snapshot() {
         return new CrdtMetrics(sent.sum(), received.sum(), malformed.sum(), stray.sum(), bufferedBytes);

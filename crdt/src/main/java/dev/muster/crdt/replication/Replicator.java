@@ -10,7 +10,9 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.durable.LogCommit;
 import dev.muster.crdt.durable.LogTask;
 import dev.muster.crdt.durable.ReplayedLog;
+import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 
 /**
  * The state machine that keeps this node's shards convergent with those of the other members.
@@ -47,6 +50,9 @@ public final class Replicator {
     private static final int WINDOW_BYTES = 1 << 20;
     private static final int MAX_BACKOFF_DOUBLINGS = 3;
 
+    /** How long the counters of a departed replica stay as they are, in digest intervals. */
+    private static final int TAKEOVER_DELAY_INTERVALS = 600;
+
     private final NodeId self;
     private final Keyspace keyspace;
     private final long bufferBytes;
@@ -58,6 +64,17 @@ public final class Replicator {
     private final BoundedCounterRights rights;
     private final SessionCatchUps sessionCatchUps;
     private final DurableKeyWriter durableWriter;
+    private final DataTransfers transfers;
+    private final HandOverMerger handOvers;
+    private final KeyExpiry expiry;
+    private final List<WaitOutcome> finishedTransfers = new ArrayList<>();
+
+    /** Whether this is the first of the members that can merge hand-overs and expire keys. */
+    private boolean isCaretaker;
+
+    /** From the start of a shutdown on, no write counts as acknowledged, because the others may be stopping too. */
+    private boolean isStopping;
+
     private final TreeMap<NodeId, Neighbor> neighbors = new TreeMap<>();
 
     private List<Neighbor> peers = List.of();
@@ -67,12 +84,19 @@ public final class Replicator {
 
     /** Creates a replicator without neighbors. It uses the node's uid as its replica ID. */
     public Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random) {
+        this(self, keyspace, settings, random, settings.digestInterval().multipliedBy(TAKEOVER_DELAY_INTERVALS));
+    }
+
+    Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random, Duration takeoverDelay) {
         this.self = self;
         this.keyspace = keyspace;
         this.bufferBytes = settings.bufferBytes();
         this.retransmitNanos = settings.retransmitAfter().toNanos();
         this.retransmitBackoff = Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS);
-        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, settings);
+        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, settings, takeoverDelay);
+        this.transfers = new DataTransfers(keyspace);
+        this.handOvers = new HandOverMerger(self.uid(), keyspace, garbageCollector);
+        this.expiry = new KeyExpiry(self.uid(), keyspace);
         this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
         this.antiEntropy = new CrdtAntiEntropy(keyspace, garbageCollector, settings, random);
         this.quorumRequests = new QuorumRequests(keyspace, antiEntropy, retransmitNanos);
@@ -102,6 +126,31 @@ public final class Replicator {
         garbageCollector.onMembersChanged(nowNanos, neighbors.navigableKeySet());
         neighbors.values().forEach(neighbor -> neighbor.onMembersChanged(nowNanos));
         durableWriter.onMembersChanged(members);
+        isCaretaker = members.entrySet().stream()
+                .filter(member -> member.getValue().isCaretaker())
+                .findFirst()
+                .filter(first -> first.getKey().equals(self))
+                .isPresent();
+        expiry.setPrefixes(members.values().stream()
+                .map(MemberCapabilities::expiringPrefixes)
+                .reduce(ExpiringPrefixes.NONE, ExpiringPrefixes::union));
+    }
+
+    /** Notes whether a member is reachable or leaving. Call it after {@link #onMembersChanged}. */
+    public void onMembershipEvent(MembershipEvent event) {
+        Neighbor neighbor = neighbors.get(event.node());
+        if (neighbor == null) {
+            return;
+        }
+        if (event instanceof MembershipEvent.Unreachable || event instanceof MembershipEvent.Reachable) {
+            neighbor.isUnreachable = event instanceof MembershipEvent.Unreachable;
+        }
+        neighbor.isLeaving |= event instanceof MembershipEvent.Leaving;
+    }
+
+    /** Notes that this node has begun to shut down. */
+    public void onStopping() {
+        isStopping = true;
     }
 
     /** Queues this node's new writes to the shard, which are already in the keyspace, for sending on the next tick. */
@@ -118,10 +167,10 @@ public final class Replicator {
     /** Sends pending deltas, retransmissions and due summaries. Call it once per flush interval while there is work. */
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
-        durableWriter.tick(nowNanos, outgoing).forEach((shardNumber, restored) -> {
-            peers.forEach(peer -> peer.addPending(shardNumber, restored));
-            onLocalWrite(shardNumber);
-        });
+        durableWriter.tick(nowNanos, outgoing).forEach(this::onMerged);
+        if (!isStopping && lastMembers.containsKey(self) && garbageCollector.isMembershipStable(nowNanos)) {
+            maintainData(nowNanos);
+        }
         garbageCollector
                 .tick(nowNanos, neighbors.values(), durableWriter.blocksReplicaRetirement(nowNanos))
                 .forEach(this::onLocalWrite);
@@ -139,8 +188,76 @@ public final class Replicator {
         rights.tick(nowNanos, neighbors.values(), outgoing);
         sessionCatchUps.tick(nowNanos, neighbors.values(), outgoing);
         durableWriter.exchangePersistMessages(nowNanos, outgoing);
+        finishedTransfers.addAll(transfers.tick(nowNanos, peers));
         ContextQueries.sendDueQueries(nowNanos, retransmitNanos, neighbors.values(), outgoing);
         return outgoing;
+    }
+
+    /** Queues dots that came from the log or a hand-over, and any local writes that merging them took. */
+    private void onMerged(int shardNumber, CausalContext dots) {
+        peers.forEach(peer -> peer.addPending(shardNumber, dots));
+        onLocalWrite(shardNumber);
+    }
+
+    private void maintainData(long nowNanos) {
+        boolean areAllReachable = neighbors.values().stream().noneMatch(neighbor -> neighbor.isUnreachable);
+        boolean isDue = garbageCollector.isDue(nowNanos);
+        if (isDue && areAllReachable) {
+            for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+                int shard = shardNumber;
+                keyspace.acknowledge(shard, dots -> selectAcknowledged(shard, dots));
+            }
+        }
+        if (!isCaretaker || durableWriter.isRestoring()) {
+            return;
+        }
+        if (isDue && garbageCollector.areAllInSync(neighbors.values())) {
+            handOvers.mergePosted(nowNanos, this::onMerged);
+        }
+        // A key only looks unchanged to a node that does not hear from its writer.
+        if (areAllReachable
+                && garbageCollector.settledReplicas() != null
+                && peers.stream().allMatch(peer -> peer.missedAcks == 0 || !peer.hasBatchesInFlight())) {
+            expiry.tick(nowNanos).forEach(this::onLocalWrite);
+        }
+    }
+
+    /** Members that are not peers acknowledge nothing, so they get the time to be found unreachable instead. */
+    private CausalContext selectAcknowledged(int shard, CausalContext dots) {
+        CausalContext held = durableWriter.withoutUnstored(shard, dots);
+        for (Neighbor peer : peers) {
+            held = held.intersect(peer.seenDots(shard));
+        }
+        return peers.size() < neighbors.size() ? garbageCollector.retainedLongEnough(shard, held) : held;
+    }
+
+    /** Starts waiting until data has moved. {@link #drainOutcomes} returns the outcome. */
+    public void requestTransfer(long nowNanos, long requestId, DataTransfers.Goal goal, Duration timeout) {
+        transfers.add(requestId, goal, nowNanos + timeout.toNanos());
+    }
+
+    /** Returns the outcomes of the hand-overs that were merged since the previous call. */
+    public List<HandOverReport> drainHandOverReports() {
+        return handOvers.drainReports();
+    }
+
+    /** Returns whether each member is leaving, has all of this node's writes, or is reachable through relays. */
+    public boolean areOwnWritesDelivered() {
+        List<CausalContext> written = ownWrites();
+        return neighbors.values().stream()
+                .allMatch(neighbor ->
+                        neighbor.isLeaving || (neighbor.isPeer ? neighbor.holds(written) : !neighbor.isUnreachable));
+    }
+
+    /** Returns whether this node is the log writer and has stored all of its own writes. */
+    public boolean areOwnWritesStored() {
+        return durableWriter.hasStored(ownWrites());
+    }
+
+    private List<CausalContext> ownWrites() {
+        return IntStream.range(0, Key.SHARDS)
+                .mapToObj(shard -> keyspace.shard(shard).context().by(self.uid()))
+                .toList();
     }
 
     /**
@@ -225,6 +342,8 @@ public final class Replicator {
     public List<WaitOutcome> drainOutcomes(long nowNanos) {
         List<WaitOutcome> outcomes = quorumRequests.drainOutcomes(nowNanos, neighbors.values());
         outcomes.addAll(sessionCatchUps.drainOutcomes());
+        outcomes.addAll(finishedTransfers);
+        finishedTransfers.clear();
         durableWriter.pendingFlushes().drainOutcomesTo(outcomes);
         return outcomes;
     }
@@ -235,6 +354,7 @@ public final class Replicator {
      * {@link #receive} afterward, until {@link #isFullyDrained} returns true or time runs out.
      */
     public List<AddressedMessage> close(long nowNanos) {
+        onStopping();
         rights.releaseOwnRights().forEach(this::onLocalWrite);
         durableWriter.beginFinalCommit();
         List<AddressedMessage> outgoing = new ArrayList<>();

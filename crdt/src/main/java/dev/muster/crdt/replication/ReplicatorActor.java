@@ -84,6 +84,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private KnownMembers knownMembers = KnownMembers.EMPTY;
     private long lastWorkNanos = System.nanoTime();
     private boolean isResting;
+    private boolean isClosing;
+    private boolean isDowned;
 
     /**
      * The actor's collaborators, other than the store.
@@ -106,6 +108,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                     Read,
                     CatchUpWithToken,
                     CatchUpWithMembers,
+                    Transfer,
+                    Stopping,
                     Take,
                     UndoTake,
                     Close,
@@ -147,6 +151,18 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     /** Completes the promise once this node has all writes that enough members have. */
     public record CatchUpWithMembers(Level level, Duration timeout, CompletableFuture<Void> promise)
             implements Command {}
+
+    /** Completes the promise once the data has moved between this node and its peers. */
+    public record Transfer(DataTransfers.Goal goal, Duration timeout, CompletableFuture<Void> promise)
+            implements Command {}
+
+    /** Reports that the node has begun to shut down. */
+    public enum Stopping implements Command {
+        /** It leaves the cluster, and is closed later. */
+        LEAVING,
+        /** The other members ignore it, so the actor stops at once. */
+        DOWNED
+    }
 
     /** Sends the remaining writes, and stops the actor once they are acknowledged or after {@link #CLOSE_TIMEOUT}. */
     public enum Close implements Command {
@@ -218,6 +234,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                 .onMessage(UndoTake.class, this::onUndoTake)
                 .onMessage(CatchUpWithToken.class, this::onCatchUpWithToken)
                 .onMessage(CatchUpWithMembers.class, this::onCatchUpWithMembers)
+                .onMessage(Transfer.class, this::onTransfer)
+                .onMessage(Stopping.class, this::onStopping)
                 .onMessage(Close.class, close -> onClose())
                 .onMessage(CloseTimeout.class, closeTimeout -> Behaviors.stopped())
                 .onSignal(PostStop.class, signal -> onPostStop())
@@ -337,7 +355,39 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         return processReplicatorResults();
     }
 
+    private Behavior<Command> onTransfer(Transfer request) {
+        store.drainDirtyShards(this::onLocalWrite);
+        long requestId = promises.registerLevelRequest(Level.ALL, request.promise());
+        replicator.requestTransfer(System.nanoTime(), requestId, request.goal(), request.timeout());
+        return runReplicatorTick();
+    }
+
+    private Behavior<Command> onStopping(Stopping stopping) {
+        replicator.onStopping();
+        return stopping == Stopping.DOWNED ? Behaviors.stopped() : this;
+    }
+
+    private void logHandOver(HandOverReport report) {
+        stats.mergedHandOvers.increment();
+        String node = Long.toHexString(report.replica());
+        OneLineLogger.of(getContext())
+                .info(
+                        "Merged [{}] replicated writes that the stopped node [{}] handed over",
+                        report.writeCount(),
+                        node);
+        if (!report.incompleteCounters().isEmpty()) {
+            stats.lostWrites.add(report.incompleteCounters().size());
+            OneLineLogger.of(getContext())
+                    .warn(
+                            "The hand-over of the stopped node [{}] came after its counters were taken over, so [{}] of them may lack a reset or additions, such as [{}]",
+                            node,
+                            report.incompleteCounters().size(),
+                            report.incompleteCounters().get(0).topLevelName());
+        }
+    }
+
     private Behavior<Command> processReplicatorResults() {
+        replicator.drainHandOverReports().forEach(this::logHandOver);
         ActorRef<Command> actor = getContext().getSelf();
         replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor));
         replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);
@@ -392,6 +442,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         recordWork();
         knownMembers = knownMembers.updatedWith(event);
         replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
+        replicator.onMembershipEvent(event);
+        isDowned |= event instanceof MembershipEvent.Downed && event.node().equals(self);
         remoteReplicators.keySet().retainAll(knownMembers.current());
         membersByUid.clear();
         knownMembers.current().forEach(node -> membersByUid.put(node.uid(), node));
@@ -406,6 +458,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onClose() {
+        isClosing = true;
+        replicator.onStopping();
         onTick();
         recordWork();
         replicator.close(System.nanoTime()).forEach(this::send);
@@ -418,6 +472,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onPostStop() {
+        store.flushCounters();
+        stats.areWritesDelivered = isClosing && !isDowned && replicator.areOwnWritesDelivered();
+        stats.areWritesStored = replicator.areOwnWritesStored();
         stopped.complete(Done.done());
         return Behaviors.same();
     }

@@ -10,6 +10,7 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.simulation.VirtualNetwork;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +51,9 @@ public final class SimulatedCluster {
 
     /** The capabilities of nodes that start from now on. */
     MemberCapabilities capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of()));
+
+    /** How long nodes that start from now on leave the counters of departed replicas alone. */
+    Duration takeoverDelay = Duration.ZERO;
 
     final SimulatedLog log;
     private final Map<Long, NodeId> ids = new HashMap<>();
@@ -188,7 +192,7 @@ public final class SimulatedCluster {
                     new CrdtStore(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
             this.topics = new PresenceTopics(
                     id, store, Handles.handleContext(Runnable::run), settings.hideAfter(), network::nowNanos);
-            this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()));
+            this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()), takeoverDelay);
         }
 
         void hears(MembershipEvent event) {
@@ -196,6 +200,7 @@ public final class SimulatedCluster {
             SortedMap<NodeId, MemberCapabilities> members = new TreeMap<>();
             known.current().forEach(node -> members.put(node, abilitiesOf.get(node)));
             replicator.onMembersChanged(network.nowNanos(), members);
+            replicator.onMembershipEvent(event);
             topics.onMembershipEvent(network.nowNanos(), event);
         }
 

@@ -21,6 +21,7 @@ public final class FormationStatus {
     private volatile SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
     private volatile @Nullable ClusterRecord record;
     private volatile boolean isAwaitingFirstAnswer;
+    private volatile long clusterId;
     private volatile String statusText = "";
     private volatile String discoveryProblem = "";
 
@@ -67,6 +68,9 @@ public final class FormationStatus {
     }
 
     void onStateAdvertised(AdvertisedState advertisedState) {
+        if (advertisedState.clusterId() != 0) {
+            clusterId = advertisedState.clusterId();
+        }
         if (advertisedState.isMember()) {
             confirmed.complete(null);
         }
@@ -99,5 +103,10 @@ public final class FormationStatus {
     /** Returns a stage that completes with the reason when this node abandons its cluster or formation stops. */
     public CompletionStage<String> dissolved() {
         return dissolved.thenApplyAsync(reason -> reason, callbackExecutor);
+    }
+
+    /** Returns the id of the cluster that this node last belonged to, or 0 if there is none. */
+    public long clusterId() {
+        return clusterId;
     }
 }

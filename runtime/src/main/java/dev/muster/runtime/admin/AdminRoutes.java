@@ -59,6 +59,7 @@ public final class AdminRoutes {
                 .get("/muster/workflows/stuck", jsonHandler(cluster::queryStuckWorkflows))
                 .get("/muster/entity", jsonHandler(entities::inspectEntity))
                 .get("/muster/ids", jsonHandler(entities::listIds))
+                .get("/muster/keys", jsonHandler(new KeyEndpoints(node)::listKeys))
                 .get("/muster/erasures", jsonHandler(request -> erasures.listUnfinished()))
                 .get("/muster/events", jsonHandler(entities::listEvents))
                 .get("/muster/messages", jsonHandler(messages::queryOverdue))

@@ -1,6 +1,7 @@
 package dev.muster.runtime.config;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.crdt.Crdts;
@@ -38,6 +39,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Builds the Pekko configuration of a node's actor system from the node's settings. */
@@ -51,6 +53,7 @@ public final class NodeConfig {
     private static final String ROLES = "pekko.cluster.roles";
 
     public static final String DURABLE_KEYS = "muster.durable-keys";
+    public static final String EXPIRING_KEYS = "muster.expiring-keys";
 
     private NodeConfig() {}
 
@@ -89,6 +92,7 @@ public final class NodeConfig {
         roles.add(MessageRoles.limitRole(merged));
         roles.addAll(UpgradeGuard.ROLES);
         roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
+        roles.addAll(Crdts.expiryRoles(readTimesToLive(merged)));
         required.put(ROLES, List.copyOf(roles));
         required.put(
                 "muster.persistence.sqlite.file",
@@ -233,6 +237,8 @@ public final class NodeConfig {
         values.put("pekko.cluster.sharding.updating-state-timeout", "1 s");
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
+        // A leaving node waits up to ten seconds until another member has its replicated data.
+        values.put("pekko.coordinated-shutdown.phases.service-stop.timeout", "12 s");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share
         // one dispatcher. Inbound lanes would add a stage to deserialize in parallel, but entities decode their own
@@ -275,5 +281,22 @@ public final class NodeConfig {
 
     private static String formatMillis(Duration duration) {
         return duration.toMillis() + " ms";
+    }
+
+    private static Map<String, Duration> readTimesToLive(Config config) {
+        Map<String, Duration> timesToLive = new TreeMap<>();
+        for (String rule : config.getStringList(EXPIRING_KEYS)) {
+            int equals = rule.lastIndexOf('=');
+            try {
+                Duration time = ConfigValueFactory.fromAnyRef(rule.substring(equals + 1))
+                        .atKey("time")
+                        .getDuration("time");
+                timesToLive.put(rule.substring(0, Math.max(0, equals)), time);
+            } catch (ConfigException e) {
+                throw new IllegalArgumentException(
+                        EXPIRING_KEYS + " must have entries such as [cart/=30d], had [" + rule + "]", e);
+            }
+        }
+        return timesToLive;
     }
 }

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -55,6 +56,7 @@ public final class ClusterJoiner {
     private final String journalId;
     private final boolean onlyCalls;
     private volatile boolean isFinished;
+    private volatile LongSupplier clusterId = () -> 0;
 
     /**
      * Creates the joiner. From now on, the node replies to handshake requests with {@code hello}.
@@ -114,6 +116,7 @@ public final class ClusterJoiner {
         deadline.startIfNotStarted();
         FormationSettings formationSettings = formationSettings(settings, self.contactPoint());
         FormationStatus formation = startFormation(formationSettings);
+        clusterId = formation::clusterId;
         CountDownLatch upAndConfirmed = new CountDownLatch(2);
         up.thenRun(upAndConfirmed::countDown);
         CompletableFuture<?> upOrAborted = up.toCompletableFuture();
@@ -169,8 +172,8 @@ public final class ClusterJoiner {
     }
 
     /**
-     * Gives the other seeds time to answer a node that has formed a cluster alone, as its store allows after a clean stop.
-     * Seeds with copies of that store are meant to be one cluster, and would each form their own.
+     * Gives the other seeds time to answer a node that has formed a cluster alone, as its store allows after a clean
+     * stop. Seeds with copies of that store are meant to be one cluster, and would each form their own.
      */
     private void requireNoCopyAmongSeeds(NodeId self, FormationSettings formation) throws InterruptedException {
         if (formation.initialNodes() == 1 || !(formation.source() instanceof ContactSource.Listed)) {
@@ -187,6 +190,11 @@ public final class ClusterJoiner {
             });
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
+    }
+
+    /** Returns the id of the cluster that this node has joined, or 0 before that. */
+    public long clusterId() {
+        return clusterId.getAsLong();
     }
 
     /** Returns whether waiting is pointless, because this node can neither find its cluster nor form one. */

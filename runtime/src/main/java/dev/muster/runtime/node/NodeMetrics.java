@@ -1,6 +1,7 @@
 package dev.muster.runtime.node;
 
 import dev.muster.crdt.CrdtMetrics;
+import dev.muster.crdt.HandOverMetrics;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipHealth;
@@ -116,7 +117,7 @@ public final class NodeMetrics {
                 "Erasures that this node has tried and failed to finish.",
                 node.erasures().failedCount());
         addStoreFaults(StoreHealth.of(node.system()).faults());
-        addReplicationMetrics(node.crdts().metrics());
+        addReplicationMetrics(node.crdts().metrics(), node.crdts().handOverMetrics());
         addSubscriptionMetrics(SubscriptionCounts.read(node.system()));
         addEventStreamMetrics(node.pages());
         addApiMetrics(node.api().handler().map(ApiMetrics::of).orElseGet(ApiMetrics::none));
@@ -406,7 +407,9 @@ public final class NodeMetrics {
         add("muster_store_fault", "1 while the store has this fault.", "kind", present);
     }
 
-    private void addReplicationMetrics(CrdtMetrics metrics) {
+    private void addReplicationMetrics(CrdtMetrics metrics, HandOverMetrics handOvers) {
+        add("muster_crdt_hand_overs_total", "Hand-overs of stopped nodes merged.", handOvers.merged());
+        add("muster_crdt_lost_writes_total", "Replicated writes that missed a hand-over.", handOvers.lostWrites());
         add("muster_crdt_sent_messages_total", "Messages of replicated data sent.", metrics.sentMessages());
         add("muster_crdt_received_messages_total", "Messages of replicated data accepted.", metrics.receivedMessages());
         add(

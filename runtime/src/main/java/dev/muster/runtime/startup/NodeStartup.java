@@ -2,7 +2,9 @@ package dev.muster.runtime.startup;
 
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
-import dev.muster.crdt.Level;
+import dev.muster.crdt.handover.HandOverDirectory;
+import dev.muster.crdt.handover.HandOverPlaces;
+import dev.muster.crdt.handover.HandOverSetup;
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
@@ -23,6 +25,7 @@ import dev.muster.runtime.api.RejectionStatuses;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.Coordination;
 import dev.muster.runtime.durable.JournalDurableLog;
+import dev.muster.runtime.durable.JournalHandOverPlace;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.join.JoinDeadline;
@@ -50,6 +53,7 @@ import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.ReleaseAdmission;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.bridge.startup.StoreEventHistory;
+import dev.muster.sharding.cluster.placement.HostingGate;
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.sharding.cluster.release.OtherMembers;
@@ -93,10 +97,9 @@ public final class NodeStartup {
     private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * After this time the node reports ready anyway, because the members with the missing data may never become
-     * reachable.
+     * After this time the node hosts entities anyway, because the members with the missing data may never answer.
      */
-    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
 
     private final StartupPlan plan;
     private final ResourceStack resources;
@@ -104,8 +107,8 @@ public final class NodeStartup {
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
     private final NodeComponents components;
-    /** Completes when the node has joined and has received the replicated data of the other members. */
-    private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+    /** Completes when the node has joined, and has the durable keys and the replicated data of the other members. */
+    private final CompletableFuture<Void> mayHost = new CompletableFuture<>();
 
     /** The application's declarations, with the stateful services that all attempts share. */
     private record Application(
@@ -254,7 +257,8 @@ public final class NodeStartup {
         // members while the node leaves.
         Membership membership = Membership.start(system);
         CompletionStage<Void> unused = store.summarize().thenAccept(journal -> logStart(plan, membership, journal));
-        Crdts crdts = startReplication(plan, system, membership, lease);
+        Crdts crdts = startReplication(plan, system, membership, lease, joiner);
+        HostingGate.of(system).closeUntil(mayHost);
 
         NodeSettings.Hosting hosting = settings.hosting();
         Sharding sharding = resources.add(Sharding.start(
@@ -310,18 +314,23 @@ public final class NodeStartup {
     }
 
     private static Crdts startReplication(
-            StartupPlan plan, ActorSystem<?> system, Membership membership, NodeLease lease) {
+            StartupPlan plan, ActorSystem<?> system, Membership membership, NodeLease lease, ClusterJoiner joiner) {
         CrdtSettings crdtSettings = switch (plan.settings().profile()) {
             case LOCAL -> CrdtSettings.local();
             case LAN -> CrdtSettings.lan();
             case WAN -> CrdtSettings.wan();
         };
+        String clusterName = plan.settings().clusterName();
+        HandOverPlaces places = new HandOverPlaces(
+                new HandOverDirectory(
+                        plan.settings().storage().data().resolve("hand-overs").resolve(clusterName)),
+                plan.needsJournal()
+                        ? new JournalHandOverPlace(system, () -> StoreReaders.openView(system), clusterName)
+                        : null,
+                joiner::clusterId);
+        HandOverSetup.of(system).setPlaces(places);
         return plan.hasDurableKeys()
-                ? Crdts.start(
-                        system,
-                        membership,
-                        crdtSettings,
-                        new JournalDurableLog(system, lease, plan.settings().clusterName()))
+                ? Crdts.start(system, membership, crdtSettings, new JournalDurableLog(system, lease, clusterName))
                 : Crdts.start(system, membership, crdtSettings);
     }
 
@@ -339,7 +348,7 @@ public final class NodeStartup {
 
     /** Puts the opened components into service and returns when the node is up. */
     private void run(Node node, JoinDeadline deadline) {
-        ReadinessChecks.register(components, plan.needsJournal(), caughtUp);
+        ReadinessChecks.register(components, plan.needsJournal(), mayHost);
         components.consumers().attach(node, components.sharding());
         startWebServer(node);
         components.api().start(node, resources);
@@ -401,6 +410,7 @@ public final class NodeStartup {
         } finally {
             subscription.close();
         }
+        CompletionStage<Void> received = components.crdts().received(CATCH_UP_TIMEOUT);
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager
                 .readContract()
@@ -420,15 +430,24 @@ public final class NodeStartup {
                     + " the only release in the cluster; stop the members of other releases, and start it again");
         }
         awaitDurableKeys();
+        awaitReplicatedData(received);
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()
                 || lostWrites.reason().isPresent()) {
             throw new StartFailure(
                     "this node stopped during startup, possibly because the cluster removed it; " + "start it again");
         }
-        components
-                .crdts()
-                .catchUp(Level.MAJORITY, CATCH_UP_TIMEOUT)
-                .whenComplete((done, failure) -> caughtUp.complete(null));
+        mayHost.complete(null);
+    }
+
+    private void awaitReplicatedData(CompletionStage<Void> received) {
+        try {
+            lostWrites.guard(received).get();
+        } catch (ExecutionException e) {
+            LOG.warn("This node has not received all replicated data from the other members, and continues without it");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartFailure("the start was interrupted while the node waited for replicated data", e);
+        }
     }
 
     /** Waits for the release contract from the store. The start fails if this release would lose stored data. */

@@ -35,7 +35,9 @@ final class ScriptedCheck {
     private final List<Closeable> tabs = new ArrayList<>();
     private final List<ClickRound> rounds = new ArrayList<>();
     /** The node that failed during each round. Clicks that it had not yet replicated may be lost. */
-    private final Map<ClickRound, DemoNodeProcess> failedNodes = new LinkedHashMap<>();
+    private final Map<ClickRound, DemoNodeProcess> killedNodes = new LinkedHashMap<>();
+
+    private final List<String> goneNodeNames = new ArrayList<>();
 
     ScriptedCheck(DemoCluster cluster, PrintStream out) {
         this.cluster = cluster;
@@ -74,7 +76,8 @@ final class ScriptedCheck {
 
         DemoNodeProcess owner = await("visits has an owner", cluster::findVisitsOwner);
         ClickRound failoverRound = startClicking(initialNodes);
-        failedNodes.put(failoverRound, owner);
+        killedNodes.put(failoverRound, owner);
+        goneNodeNames.add(owner.name());
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
         long killedNanos = System.nanoTime();
         owner.kill();
@@ -106,7 +109,7 @@ final class ScriptedCheck {
         await("all nodes show the same clicks", () -> agreedClickCount(all));
         DemoNodeProcess owner = await("visits has an owner", cluster::findVisitsOwner);
         ClickRound partitionRound = startClicking(all);
-        failedNodes.put(partitionRound, owner);
+        goneNodeNames.add(owner.name());
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
         long cutNanos = System.nanoTime();
         partitions.isolate(owner);
@@ -137,11 +140,11 @@ final class ScriptedCheck {
                 rounds.stream().flatMap(round -> round.visits().stream()).toList());
         List<ClickCounts> safe = new ArrayList<>();
         for (ClickRound round : rounds) {
-            DemoNodeProcess node = failedNodes.get(round);
+            DemoNodeProcess node = killedNodes.get(round);
             safe.addAll(node == null ? round.clicks() : round.clicksExcept(node));
         }
         ClickCounts atRisk = ClickCounts.NONE;
-        for (Map.Entry<ClickRound, DemoNodeProcess> entry : failedNodes.entrySet()) {
+        for (Map.Entry<ClickRound, DemoNodeProcess> entry : killedNodes.entrySet()) {
             atRisk = atRisk.plus(entry.getKey().clicksOf(entry.getValue()));
         }
         ExpectedRange expectedClicks = ExpectedRange.forClicks(0, safe, atRisk);
@@ -150,21 +153,19 @@ final class ScriptedCheck {
         long total = await("visits can be read", cluster.client(liveNodes.get(0))::fetchVisits);
         checkCounter("visits", total, expectedVisits, failures);
         try {
-            long clicks = await("all nodes show the same clicks", () -> agreedClickCount(liveNodes));
+            long clicks = await(
+                    "all nodes show the same clicks, including those of the isolated node",
+                    () -> agreedClickCount(liveNodes).filter(shown -> shown >= expectedClicks.min()));
             checkCounter("clicks", clicks, expectedClicks, failures);
             await("only live tabs and nodes are shown", () -> checkOnlyLiveNodesShown(liveNodes));
             out.printf(
                     "  OK      presence  %d tabs on %d nodes, no stale session of %s%n",
-                    liveNodes.size(), liveNodes.size(), String.join(" or ", failedNodeNames()));
+                    liveNodes.size(), liveNodes.size(), String.join(" or ", goneNodeNames));
         } catch (IllegalStateException e) {
             out.println("  FAILED  " + e.getMessage());
             failures.add(String.valueOf(e.getMessage()));
         }
         return failures;
-    }
-
-    private List<String> failedNodeNames() {
-        return failedNodes.values().stream().map(DemoNodeProcess::name).toList();
     }
 
     private void checkCounter(String counter, long count, ExpectedRange expected, List<String> failures) {

@@ -41,6 +41,7 @@ import picocli.CommandLine.ScopeType;
             EntityCommands.InspectEntityCommand.class,
             AskCommand.class,
             IdsCommand.class,
+            KeysCommand.class,
             ErasuresCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,

@@ -204,6 +204,22 @@ abstract class StoredEntitiesContract {
     }
 
     @Test
+    void replicated_keys_are_listed_by_prefix_and_resume_at_a_cursor() {
+        List.of("user/a", "user/b c", "user/d", "visits")
+                .forEach(key -> node.counters().get(key).increment());
+
+        CtlRun first = run("keys", "counter", "--prefix", "user/", "--limit", "2");
+
+        assertThat(first.out().lines()).containsExactly("user/a", "user/b c");
+        assertThat(first.err()).contains("--after user/b c");
+        assertThat(run("keys", "counter", "--prefix", "user/", "--after", "user/b c")
+                        .out()
+                        .lines())
+                .containsExactly("user/d");
+        assertThat(run("keys", "counters").err()).contains("kind must be one of");
+    }
+
+    @Test
     void listing_ids_activates_no_entity() {
         int activations = Shop.ACTIVATIONS.get();
 

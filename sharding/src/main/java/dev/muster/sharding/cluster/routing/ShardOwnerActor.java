@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.placement.HostingGate;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -80,6 +82,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         INSTANCE
     }
 
+    private enum GateOpened implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
     private enum LeaseGranted implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
@@ -118,13 +124,24 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     @Override
     public void preStart() {
-        storageActors.start();
         router.attachHost(host);
         // The host is now visible to other threads, so either a leaving node finds it when quiescing all shards, or
         // this check sees the flag.
         if (node.gracefulLeave().isQuiescing()) {
             ownership.markLeaving();
         }
+        CompletableFuture<?> gate = HostingGate.of(getContext().getSystem()).whenOpen();
+        if (gate.isDone()) {
+            startHosting();
+        } else {
+            ActorRef self = getSelf();
+            CompletableFuture<Void> unused = gate.thenRun(() -> self.tell(GateOpened.INSTANCE, ActorRef.noSender()));
+        }
+    }
+
+    /** Until then, the shard wakes no entity and answers no locate request, so senders hold their messages. */
+    private void startHosting() {
+        storageActors.start();
         ActorRef self = getSelf();
         node.lease().granted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
     }
@@ -149,6 +166,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(
                         LocateShard.class,
                         locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
+                .match(GateOpened.class, opened -> startHosting())
                 .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
                 .match(Prepare.class, this::prepareHandOff)
                 .match(PrepareToLeave.class, this::prepareToLeave)

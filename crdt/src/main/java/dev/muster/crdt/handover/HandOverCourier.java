@@ -1,0 +1,144 @@
+package dev.muster.crdt.handover;
+
+import dev.muster.crdt.durable.DurableKeyPrefixes;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
+import dev.muster.membership.wire.MalformedFrameException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Looks for the hand-overs of stopped nodes, posts them to the member that merges them, and deletes them once their
+ * writes are safe. It looks when this node is up, and with growing pauses after a member has gone, because a downed
+ * node may take a while to stop. Thread safe.
+ */
+public final class HandOverCourier implements AutoCloseable {
+    private static final Logger LOG = OneLineLogger.of(HandOverCourier.class);
+    private static final int MAX_DOUBLINGS = 6;
+    private static final Backoff PAUSES = Backoff.doubling(Duration.ofSeconds(1).toNanos(), MAX_DOUBLINGS);
+
+    /** About ten minutes. */
+    private static final int LOOKS_AFTER_DEPARTURE = 15;
+
+    private final HandOverPlaces places;
+    private final CrdtStore store;
+    private final DurableKeyPrefixes durablePrefixes;
+    private final BooleanSupplier awaitSafe;
+    private final NodeThreads threads;
+    private final Executor executor;
+    private final Set<String> reportedProblems = ConcurrentHashMap.newKeySet();
+    private @Nullable ScheduledTask nextLook;
+    private int lookCount;
+    private int remainingLooks;
+    private boolean isUp;
+    private boolean isClosed;
+
+    /**
+     * Creates a courier that waits for {@link #onSelfUp}.
+     *
+     * @param awaitSafe blocks until all members and the log have this node's data, and returns false after a timeout
+     */
+    public HandOverCourier(
+            HandOverPlaces places,
+            CrdtStore store,
+            DurableKeyPrefixes durablePrefixes,
+            BooleanSupplier awaitSafe,
+            NodeThreads threads) {
+        this.places = places;
+        this.store = store;
+        this.durablePrefixes = durablePrefixes;
+        this.awaitSafe = awaitSafe;
+        this.threads = threads;
+        this.executor = threads.newElasticPool(threads.named("muster-crdt-courier"), 1);
+    }
+
+    public synchronized void onSelfUp() {
+        isUp = true;
+        restart(Math.max(1, remainingLooks));
+    }
+
+    public synchronized void onMemberRemoved() {
+        restart(LOOKS_AFTER_DEPARTURE);
+    }
+
+    private synchronized void restart(int looks) {
+        lookCount = 0;
+        remainingLooks = looks;
+        scheduleLook();
+    }
+
+    private synchronized void scheduleLook() {
+        if (nextLook != null) {
+            nextLook.cancel();
+        }
+        if (isUp && !isClosed && remainingLooks > 0 && !places.all().isEmpty()) {
+            nextLook = threads.schedule(Duration.ofNanos(PAUSES.delayNanos(++lookCount)), executor, this::look);
+        }
+    }
+
+    private void look() {
+        boolean isUnfinished = false;
+        for (HandOverPlace place : places.all()) {
+            try {
+                for (HandOverPlace.Batch batch : place.read()) {
+                    isUnfinished |= !deliver(place, batch);
+                }
+            } catch (IOException | RuntimeException failure) {
+                isUnfinished = true;
+                LOG.debug("Cannot look for hand-overs in {}: [{}]", place.description(), failure.toString());
+            }
+        }
+        onLooked(isUnfinished);
+    }
+
+    private synchronized void onLooked(boolean isUnfinished) {
+        remainingLooks = Math.max(remainingLooks - 1, isUnfinished ? 1 : 0);
+        scheduleLook();
+    }
+
+    /** Returns whether nothing is left to do for the batch. */
+    private boolean deliver(HandOverPlace place, HandOverPlace.Batch batch) throws IOException {
+        List<HandOver> handOvers;
+        try {
+            handOvers = HandOver.fromChunks(batch.chunks());
+        } catch (MalformedFrameException unreadable) {
+            if (reportedProblems.add(place.description())) {
+                LOG.warn(
+                        "A hand-over of replicated writes in {} is corrupt or from a later release, and stays there: [{}]",
+                        place.description(),
+                        unreadable.getMessage());
+            }
+            return true;
+        }
+        boolean areAllMerged = true;
+        for (HandOver found : handOvers) {
+            HandOver handOver =
+                    found.clusterId() == places.clusterId().getAsLong() ? found : found.durablePart(durablePrefixes);
+            if (!handOver.isMergedInto(store)) {
+                areAllMerged = false;
+                handOver.post(store, store.replica());
+            }
+        }
+        if (!areAllMerged || !awaitSafe.getAsBoolean()) {
+            return false;
+        }
+        batch.deletion().run();
+        return true;
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        scheduleLook();
+    }
+}

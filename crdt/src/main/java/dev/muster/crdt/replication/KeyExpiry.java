@@ -1,0 +1,219 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.DotStore;
+import dev.muster.crdt.causal.Fingerprint;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.keyspace.ExpiringPrefixes;
+import dev.muster.crdt.keyspace.HiddenKeys;
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.ValueDeletion;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Deletes the top-level keys that have been unchanged for their time to live. One member does this for the cluster, so
+ * writers need no clock and pay nothing.
+ *
+ * <p>It scans each shard {@value #SCANS_PER_TIME_TO_LIVE} times per time to live. When a key differs from its
+ * <em>stamp</em>, it writes a new one with the key's hashes and the current time, which is thus later than the last
+ * write. Stamps are replicated and stored with their keys, so the next member continues from them. The deletion is an
+ * ordinary one, which concurrent writes survive.
+ *
+ * <p>Not thread safe; only the replicator uses it.
+ */
+final class KeyExpiry {
+    private static final int SCANS_PER_TIME_TO_LIVE = 16;
+    private static final long MIN_SCAN_INTERVAL_MILLIS = 1000;
+    private static final long MAX_SCAN_INTERVAL_MILLIS = 3_600_000;
+
+    /** No further shard is scanned in a tick once this much work is done. Visiting a key counts as one. */
+    private static final int WORK_PER_TICK = 100_000;
+
+    private static final int WORK_PER_WRITE = 50;
+    private static final Key LOWEST_KEY = new Key(String.valueOf(Key.DIVIDER), Key.Type.COUNTER);
+
+    private final long replica;
+    private final Keyspace keyspace;
+    private final long[] lastScanNanos = new long[Key.SHARDS];
+    private final BitSet scannedShards = new BitSet();
+    private ExpiringPrefixes prefixes = ExpiringPrefixes.NONE;
+    private int nextShard;
+    private int work;
+
+    /**
+     * What a key looked like at some time. Garbage collection rewrites counters without changing their values, which
+     * must not count as a write, whereas additions that cancel out must.
+     *
+     * @param valueHash covers the values of counters and the dots of everything else
+     * @param totalsHash covers the dots of the totals of counters
+     * @param writersHash covers the replicas of those totals, and whether they have takeovers
+     */
+    private record Stamp(long millis, long valueHash, long totalsHash, long writersHash) {
+        static Stamp of(long millis, Shard shard, List<DotStore> values, DotStore timeToLive) {
+            long[] hashes = {timeToLive.hash(), 0, 0};
+            for (DotStore value : values) {
+                if (!value.key().type().isCounter()) {
+                    hashes[0] += value.hash();
+                    continue;
+                }
+                hashes[0] += Fingerprint.of(DotStore.empty(value.key()).hash(), new PNCounter(shard, value).value());
+                value.forEach(write -> {
+                    if (!PNCounter.isReset(write.content())) {
+                        hashes[1] += write.hash();
+                        hashes[2] += Fingerprint.of(write.replica(), PNCounter.isUnsettled(write.content()) ? 1 : 0);
+                    }
+                });
+            }
+            return new Stamp(millis, hashes[0], hashes[1], hashes[2]);
+        }
+
+        static Stamp decode(byte[] content) {
+            ByteBuffer bytes = ByteBuffer.wrap(content);
+            return new Stamp(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
+        }
+
+        byte[] encode() {
+            return ByteBuffer.allocate(4 * Long.BYTES)
+                    .putLong(millis)
+                    .putLong(valueHash)
+                    .putLong(totalsHash)
+                    .putLong(writersHash)
+                    .array();
+        }
+
+        boolean wasWrittenSince(Stamp earlier) {
+            return valueHash != earlier.valueHash
+                    || (totalsHash != earlier.totalsHash && writersHash == earlier.writersHash);
+        }
+
+        Stamp at(long nextMillis) {
+            return new Stamp(nextMillis, valueHash, totalsHash, writersHash);
+        }
+    }
+
+    KeyExpiry(long replica, Keyspace keyspace) {
+        this.replica = replica;
+        this.keyspace = keyspace;
+    }
+
+    void setPrefixes(ExpiringPrefixes next) {
+        prefixes = next;
+    }
+
+    /** Scans some of the shards that are due, and returns those that it has scanned. */
+    List<Integer> tick(long nowNanos) {
+        List<Integer> scanned = new ArrayList<>();
+        long shortestOfPrefixes = prefixes.shortestMillis();
+        work = 0;
+        for (int count = 0; count < Key.SHARDS && work < WORK_PER_TICK; count++) {
+            int shardNumber = nextShard;
+            nextShard = (nextShard + 1) % Key.SHARDS;
+            long shortestMillis = Math.min(shortestOfPrefixes, keyspace.shortestTimeToLiveMillis(shardNumber));
+            long intervalMillis = Math.max(
+                    MIN_SCAN_INTERVAL_MILLIS,
+                    Math.min(shortestMillis / SCANS_PER_TIME_TO_LIVE, MAX_SCAN_INTERVAL_MILLIS));
+            if (shortestMillis != Long.MAX_VALUE
+                    && (!scannedShards.get(shardNumber)
+                            || nowNanos - lastScanNanos[shardNumber] >= intervalMillis * 1_000_000)) {
+                scannedShards.set(shardNumber);
+                lastScanNanos[shardNumber] = nowNanos;
+                scan(shardNumber);
+                scanned.add(shardNumber);
+            }
+        }
+        return scanned;
+    }
+
+    /** Visits the top-level names. The keys of one name are adjacent, including its hidden ones. */
+    private void scan(int shardNumber) {
+        Shard shard = keyspace.shard(shardNumber);
+        long nowMillis = keyspace.wallMillis(); // After the snapshot, so that it is later than every write in it.
+        List<DotStore> group = new ArrayList<>();
+        shard.forEachKeyFrom(LOWEST_KEY, writes -> {
+            work++;
+            if (!group.isEmpty()
+                    && !group.get(0).key().topLevelName().equals(writes.key().topLevelName())) {
+                check(nowMillis, shard, group);
+                group.clear();
+            }
+            return group.add(writes);
+        });
+        if (!group.isEmpty()) {
+            check(nowMillis, shard, group);
+        }
+    }
+
+    private void check(long nowMillis, Shard shard, List<DotStore> group) {
+        String name = group.get(0).key().topLevelName();
+        long prefixMillis = prefixes.millisOf(name);
+        if (prefixMillis == 0 && group.stream().noneMatch(writes -> HiddenKeys.isExpiry(writes.key()))) {
+            return;
+        }
+        DotStore timeToLive = shard.key(HiddenKeys.timeToLive(name));
+        DotStore stamps = shard.key(HiddenKeys.expiryStamp(name));
+        Write ownTime = timeToLive.last();
+        long millis = ownTime == null ? prefixMillis : HiddenKeys.millisIn(ownTime);
+        List<DotStore> values =
+                group.stream().filter(writes -> canExpire(shard, writes)).toList();
+        if (millis == 0 || (values.isEmpty() && ownTime == null) || !HiddenKeys.canExpire(name)) {
+            remove(stamps);
+            return;
+        }
+        Stamp current = Stamp.of(nowMillis, shard, values, timeToLive);
+        Write latest = stamps.last();
+        Stamp stamp = latest == null ? null : Stamp.decode(latest.content());
+        if (stamp == null || current.wasWrittenSince(stamp)) {
+            writeStamp(stamps, current);
+        } else if (nowMillis - stamp.millis() < millis) {
+            if (!current.at(stamp.millis()).equals(stamp)) {
+                writeStamp(stamps, current.at(stamp.millis()));
+            }
+        } else if (ownTime != null && !values.isEmpty()) {
+            // The time to live stays for another scan, so that it still applies to a concurrent write.
+            values.forEach(this::remove);
+            writeStamp(stamps, Stamp.of(stamp.millis(), shard, List.of(), timeToLive));
+        } else {
+            values.forEach(this::remove);
+            remove(timeToLive);
+            remove(stamps);
+        }
+    }
+
+    private static boolean canExpire(Shard shard, DotStore writes) {
+        Key.Type type = writes.key().type();
+        return type != Key.Type.PRESENCE
+                && type != Key.Type.BOUNDED_COUNTER
+                && !HiddenKeys.isHidden(writes.key())
+                && !(type.isCounter() && new PNCounter(shard, writes).isEmpty());
+    }
+
+    private void writeStamp(DotStore stamps, Stamp stamp) {
+        write(stamps.key(), shard -> shard.written(replica, stamps.key(), stamp.encode(), stamps.dots()));
+    }
+
+    /** Deleting a counter undoes its current totals, so a counter that has changed since the scan is left alone. */
+    private void remove(DotStore value) {
+        Key key = value.key();
+        if (!value.isEmpty()) {
+            for (Function<Shard, Delta> step : new ValueDeletion(List.of(value)).toSteps(replica)) {
+                write(
+                        key,
+                        shard -> key.type().isCounter() && shard.key(key).hash() != value.hash()
+                                ? Delta.EMPTY
+                                : step.apply(shard));
+            }
+        }
+    }
+
+    private void write(Key key, Function<Shard, Delta> mutator) {
+        work += WORK_PER_WRITE;
+        keyspace.write(key.shard(), mutator);
+    }
+}

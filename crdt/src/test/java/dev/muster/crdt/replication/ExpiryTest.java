@@ -1,0 +1,136 @@
+package dev.muster.crdt.replication;
+
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.membership.MembershipEvent;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class ExpiryTest {
+    private static final Key COUNTER = Handles.counter("kept/visits");
+
+    private final SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
+
+    private void start(Duration timeToLive, int... numbers) {
+        List<String> roles = new ArrayList<>(Crdts.roles(List.of("kept")));
+        roles.addAll(Crdts.expiryRoles(Map.of("kept/", timeToLive, "kept/long/*", Duration.ofDays(1))));
+        cluster.capabilities = MemberCapabilities.fromRoles(roles);
+        IntStream.of(numbers).forEach(cluster::start);
+        cluster.runFor(5 * SECOND);
+    }
+
+    private long valueAt(int number, Key key) {
+        return cluster.node(number).store.counterSlot(key).value();
+    }
+
+    private int writeCountAt(int number) {
+        return IntStream.range(0, Key.SHARDS)
+                .map(shard -> cluster.node(number).store.shard(shard).size()
+                        + cluster.node(number).store.shard(shard).replacementCount())
+                .sum();
+    }
+
+    @Test
+    void a_key_expires_after_its_last_write_on_every_node_and_in_the_log() {
+        start(Duration.ofSeconds(20), 0, 1);
+        cluster.node(1).store.counterSlot(COUNTER).add(3);
+        for (int round = 0; round < 4; round++) {
+            cluster.runFor(15 * SECOND);
+            cluster.node(1).store.counterSlot(COUNTER).add(1);
+            cluster.runFor(SECOND / 10);
+            cluster.node(1).store.counterSlot(COUNTER).add(-1);
+        }
+
+        cluster.runFor(19 * SECOND);
+        assertThat(valueAt(0, COUNTER)).isEqualTo(3);
+        cluster.runFor(15 * SECOND);
+        assertThat(List.of(writeCountAt(0), writeCountAt(1))).containsOnly(0);
+
+        List.of(0, 1).forEach(cluster::crash);
+        start(Duration.ofDays(1), 2);
+        assertThat(writeCountAt(2)).isZero();
+    }
+
+    @Test
+    void neither_a_restart_of_all_nodes_nor_a_takeover_restarts_the_time() {
+        start(Duration.ofSeconds(30), 0);
+        cluster.node(0).store.counterSlot(COUNTER).add(3);
+        cluster.runFor(18 * SECOND);
+        cluster.crash(0);
+        start(Duration.ofSeconds(30), 1);
+
+        cluster.runFor(5 * SECOND);
+        assertThat(valueAt(1, COUNTER)).isEqualTo(3);
+        cluster.runFor(8 * SECOND);
+        assertThat(valueAt(1, COUNTER)).isZero();
+    }
+
+    @Test
+    void a_key_s_own_time_overrides_the_longest_prefix() {
+        start(Duration.ofSeconds(5), 0, 1);
+        List<Key> keys = Stream.of("kept/long/a", "kept/long/b", "kept/forever", "other/a", "other/b")
+                .map(Handles::counter)
+                .toList();
+        CrdtStore store = cluster.node(1).store;
+        keys.forEach(key -> store.counterSlot(key).add(1));
+        store.setTimeToLive(keys.get(1), 5_000);
+        store.setTimeToLive(keys.get(2), 0);
+        store.setTimeToLive(keys.get(4), 5_000);
+
+        cluster.runFor(15 * SECOND);
+
+        assertThat(keys).map(key -> valueAt(0, key)).containsExactly(1L, 0L, 1L, 1L, 0L);
+        assertThat(store.shard(keys.get(4).shard()).size()).isZero();
+    }
+
+    @Test
+    void nothing_expires_while_a_member_is_unreachable() {
+        start(Duration.ofSeconds(5), 0, 1);
+        cluster.node(1).store.counterSlot(COUNTER).add(3);
+        cluster.runFor(2 * SECOND);
+        cluster.isolate(0);
+        cluster.node(0).hears(new MembershipEvent.Unreachable(cluster.node(1).id));
+
+        cluster.runFor(30 * SECOND);
+
+        assertThat(valueAt(0, COUNTER)).isEqualTo(3);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_million_expired_keys_leave_no_memory_behind() {
+        List<String> roles = new ArrayList<>(Crdts.roles(List.of()));
+        roles.addAll(Crdts.expiryRoles(Map.of("user/", Duration.ofSeconds(2))));
+        cluster.capabilities = MemberCapabilities.fromRoles(roles);
+        CrdtStore store = cluster.start(0).store;
+        long usedBytes = 0;
+        for (int batch = 0; batch <= 20; batch++) {
+            for (int user = 0; user < 25_000; user++) {
+                store.counterSlot(Handles.counter("user/" + batch + "/" + user)).add(1);
+                DurableSchedule.add(cluster.node(0), new Key("user/" + batch + "/cart/" + user, Key.Type.SET), user);
+            }
+            cluster.runFor(12 * SECOND);
+            assertThat(writeCountAt(0)).isZero();
+            usedBytes = batch == 0 ? usedBytes() : usedBytes;
+        }
+
+        assertThat(usedBytes() - usedBytes).isLessThan(8 << 20);
+    }
+
+    private static long usedBytes() {
+        ManagementFactory.getMemoryMXBean().gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    }
+}

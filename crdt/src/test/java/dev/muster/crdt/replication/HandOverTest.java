@@ -1,0 +1,122 @@
+package dev.muster.crdt.replication;
+
+import static dev.muster.crdt.replication.DurableSchedule.SET;
+import static dev.muster.crdt.replication.DurableSchedule.add;
+import static dev.muster.crdt.replication.DurableSchedule.remove;
+import static dev.muster.crdt.replication.DurableSchedule.set;
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.crdt.BoundedCounter;
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.durable.DurableKeyPrefixes;
+import dev.muster.crdt.handover.HandOver;
+import dev.muster.crdt.keyspace.CrdtStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the cases that {@link HandOverSchedule} does not reach. */
+class HandOverTest {
+    private static final Key STOCK = new Key("stock", Key.Type.BOUNDED_COUNTER);
+
+    private SimulatedCluster cluster =
+            new SimulatedCluster(1, CrdtSettings.lan().withBufferBytes(64 << 10), 3);
+
+    private HandOver stop(int number) {
+        SimulatedCluster.Node node = cluster.node(number);
+        cluster.crash(number);
+        cluster.network().heal();
+        cluster.runFor(10 * SECOND);
+        return new HandOver(
+                node.id.uid(), 1, DurableKeyPrefixes.parse("keys", List.of("kept")), node.store.collectHandOver());
+    }
+
+    private void deliver(HandOver handOver) {
+        SimulatedCluster.Node poster = cluster.all().get(0);
+        HandOver.fromChunks(handOver.toChunks()).get(0).post(poster.store, poster.id.uid());
+        cluster.runFor(10 * SECOND);
+        assertThat(cluster.areEqual()).isTrue();
+    }
+
+    @Test
+    void removals_count_although_their_records_have_overflowed_the_buffer() {
+        IntStream.range(0, 30_000).forEach(number -> add(cluster.node(0), SET, number));
+        cluster.runFor(5 * SECOND);
+        cluster.isolate(2);
+        IntStream.range(0, 15_000).forEach(number -> remove(cluster.node(2), 2 * number));
+        IntStream.range(30_000, 45_000).forEach(number -> add(cluster.node(2), SET, number));
+        cluster.runFor(5 * SECOND);
+        assertThat(cluster.node(2).store.shard(SET.shard()).replacementCount()).isZero();
+
+        deliver(stop(2));
+
+        assertThat(set(cluster.node(1), SET).size()).isEqualTo(30_000);
+        assertThat(set(cluster.node(1), SET).contains(DurableSchedule.element(2)))
+                .isFalse();
+    }
+
+    @Test
+    void more_additions_than_the_history_holds_count_after_a_takeover() {
+        CrdtStore store = cluster.node(2).store;
+        store.update(STOCK.shard(), shard -> BoundedCounter.in(shard, STOCK).opened(store.replica()));
+        cluster.runFor(5 * SECOND);
+        cluster.isolate(2);
+        IntStream.range(0, 10_000)
+                .forEach(count -> store.update(
+                        STOCK.shard(), shard -> BoundedCounter.in(shard, STOCK).added(store.replica(), 1)));
+
+        deliver(stop(2));
+
+        assertThat(BoundedCounter.in(cluster.node(0).store.shard(STOCK.shard()), STOCK)
+                        .rights(cluster.node(0).id.uid()))
+                .isEqualTo(10_000);
+    }
+
+    @Test
+    void a_later_cluster_gets_the_durable_writes_that_the_log_has_missed() {
+        cluster = DurableSchedule.cluster(1, 1);
+        cluster.node(0).store.counterSlot(DurableSchedule.COUNTER).add(5);
+        add(cluster.node(0), SET, 1);
+        cluster.runFor(5 * SECOND);
+        cluster.log.failures = 1;
+        cluster.node(0).store.counterSlot(DurableSchedule.COUNTER).add(2);
+        add(cluster.node(0), SET, 2);
+        add(cluster.node(0), DurableSchedule.PASSING, 2);
+        cluster.runFor(5 * SECOND);
+        HandOver handOver = stop(0).durablePart(DurableKeyPrefixes.NONE);
+        cluster.log.failures = 0;
+        SimulatedCluster.Node next = cluster.start(1);
+
+        deliver(handOver);
+
+        assertThat(next.store.counterSlot(DurableSchedule.COUNTER).value()).isEqualTo(7);
+        assertThat(set(next, SET).size()).isEqualTo(2);
+        assertThat(set(next, DurableSchedule.PASSING).size()).isZero();
+    }
+
+    @Test
+    void a_joining_node_is_not_satisfied_by_another_that_has_no_data_either() {
+        cluster = new SimulatedCluster(1, CrdtSettings.lan(), 1);
+        add(cluster.node(0), SET, 1);
+        cluster.runFor(5 * SECOND);
+        List.of(1, 2).forEach(cluster::start);
+        cluster.isolate(0);
+        for (DataTransfers.Goal goal : DataTransfers.Goal.values()) {
+            SimulatedCluster.Node asker = cluster.node(goal == DataTransfers.Goal.RECEIVED ? 1 : 0);
+            asker.replicator.requestTransfer(cluster.network().nowNanos(), 1, goal, Duration.ofSeconds(5));
+            assertThat(cluster.end(asker)).matches(outcome -> outcome.reached() < outcome.needed());
+        }
+
+        cluster.network().heal();
+        cluster.node(0)
+                .replicator
+                .requestTransfer(
+                        cluster.network().nowNanos(), 2, DataTransfers.Goal.HELD_BY_ALL, Duration.ofSeconds(20));
+
+        assertThat(cluster.end(cluster.node(0)).reached()).isEqualTo(2);
+        assertThat(set(cluster.node(2), SET).size()).isEqualTo(1);
+    }
+}
