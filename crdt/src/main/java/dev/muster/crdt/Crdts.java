@@ -32,11 +32,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -84,14 +85,14 @@ public final class Crdts implements Values, AutoCloseable {
      */
     private static final Duration FINAL_FLUSH_TIMEOUT = Duration.ofSeconds(4);
 
-    /** How long a leaving node waits for another member to have its data. The shutdown phase must allow for it. */
+    /** How long a leaving node waits for the other members to have its data. The shutdown phase must allow for it. */
     private static final Duration LEAVE_TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
     private final CrdtStore store;
     private final DurableKeyPrefixes durablePrefixes;
     private final HandOverPlaces places;
     private final HandOverCourier courier;
-    private final Set<CompletableFuture<Void>> pendingTransfers = ConcurrentHashMap.newKeySet();
+    private final Queue<CompletableFuture<Void>> pendingTransfers = new ConcurrentLinkedQueue<>();
 
     /** Completes when replication has stopped and the unacknowledged writes have been handed over. */
     private final CompletableFuture<Done> handedOver;
@@ -296,6 +297,7 @@ public final class Crdts implements Values, AutoCloseable {
         CompletionStage<Void> ended = stopped.thenCompose(
                 done -> CompletableFuture.failedFuture(new IllegalStateException("CRDT replication has stopped")));
         return synced.runAfterBoth(catchUp(Level.MAJORITY, timeout), () -> {})
+                .thenCompose(inSync -> courier.awaitEarlierClusters())
                 .runAfterEither(logClient.corruption(), () -> {})
                 .runAfterEither(ended, () -> {})
                 .exceptionally(cause -> {
@@ -426,7 +428,7 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /**
-     * Stops replication gracefully. The method waits up to ten seconds until another member has all of this node's
+     * Stops replication gracefully. The method waits up to ten seconds until the other members have all of this node's
      * data, and up to four until its durable writes are stored. It then closes this node's presence sessions, and waits
      * up to one second for all members to acknowledge the last writes. It hands over whatever they lack.
      *
@@ -487,7 +489,7 @@ public final class Crdts implements Values, AutoCloseable {
         if (stopped.isDone()) {
             failPendingTransfers();
         }
-        return moved.whenComplete((done, failure) -> pendingTransfers.remove(moved));
+        return moved.whenComplete((done, failure) -> pendingTransfers.removeIf(CompletableFuture::isDone));
     }
 
     private void failPendingTransfers() {
@@ -516,11 +518,11 @@ public final class Crdts implements Values, AutoCloseable {
             return CompletableFuture.completedFuture(Done.done());
         }
         actor.tell(ReplicatorActor.Stopping.LEAVING);
-        return transfer(DataTransfers.Goal.HELD_BY_ONE, LEAVE_TRANSFER_TIMEOUT)
+        return transfer(DataTransfers.Goal.HELD_BY_REMAINING, LEAVE_TRANSFER_TIMEOUT)
                 .handle((held, failure) -> {
                     if (failure != null) {
                         LOG.warn(
-                                "This node is stopping although no other member has confirmed that it has all replicated data");
+                                "This node is stopping although a member has not confirmed that it has all replicated data");
                     }
                     return Done.done();
                 })

@@ -11,6 +11,10 @@ import dev.muster.crdt.Element;
 import dev.muster.crdt.KeyKind;
 import dev.muster.crdt.MapHandle;
 import dev.muster.crdt.SetHandle;
+import dev.muster.crdt.handover.HandOverPlace;
+import dev.muster.runtime.durable.JournalHandOverPlace;
+import dev.muster.runtime.store.StoreReaders;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -85,6 +89,23 @@ class ReplicatedKeysTest {
         assertThatIllegalStateException().isThrownBy(() -> cart.add("pen"));
         assertThat(kept.value()).isEqualTo(1);
         assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void a_hand_over_that_has_grown_since_it_was_read_is_not_deleted() throws IOException {
+        try (Node node = shop().durableKeys("kept").start()) {
+            HandOverPlace place =
+                    new JournalHandOverPlace(node.system(), () -> StoreReaders.openView(node.system()), "other");
+            place.put(1, List.of(new byte[] {1}));
+            HandOverPlace.Batch head = place.read().get(0);
+            place.put(1, List.of(new byte[] {2}));
+
+            assertThatThrownBy(head.deletion()::run).isInstanceOf(IOException.class);
+
+            assertThat(place.read().get(0).chunks()).hasSize(2);
+            place.read().get(0).deletion().run();
+            assertThat(place.read()).isEmpty();
+        }
     }
 
     @Test

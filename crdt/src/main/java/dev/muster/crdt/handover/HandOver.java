@@ -106,23 +106,27 @@ public record HandOver(
     /**
      * Returns the hand-overs of which all chunks are present.
      *
-     * @throws MalformedFrameException if a chunk is corrupt or has a newer format
+     * @param onUnreadable receives the problem with each chunk or hand-over that is corrupt or has a newer format
      */
-    public static List<HandOver> fromChunks(Collection<byte[]> chunks) {
+    public static List<HandOver> fromChunks(Collection<byte[]> chunks, Consumer<String> onUnreadable) {
         Map<Long, SortedMap<Long, byte[]>> payloadsById = new TreeMap<>();
         Map<Long, HandOver> complete = new TreeMap<>();
         for (byte[] chunk : chunks) {
-            FrameReader reader = new FrameReader(chunk, VERSION);
-            long id = reader.readFixed64();
-            long count = reader.readVarint();
-            SortedMap<Long, byte[]> payloads = payloadsById.computeIfAbsent(id, first -> new TreeMap<>());
-            payloads.put(reader.readVarint(), reader.readBytes(PAYLOAD_BYTES));
-            if (payloads.size() == count && !complete.containsKey(id)) {
-                byte[] whole = concatenate(payloads.values());
-                if (Fingerprint.of(whole) != id) {
-                    throw new MalformedFrameException("A hand-over does not match its checksum");
+            try {
+                FrameReader reader = new FrameReader(chunk, VERSION);
+                long id = reader.readFixed64();
+                long count = reader.readVarint();
+                SortedMap<Long, byte[]> payloads = payloadsById.computeIfAbsent(id, first -> new TreeMap<>());
+                payloads.put(reader.readVarint(), reader.readBytes(PAYLOAD_BYTES));
+                if (payloads.size() == count && !complete.containsKey(id)) {
+                    byte[] whole = concatenate(payloads.values());
+                    if (Fingerprint.of(whole) != id) {
+                        throw new MalformedFrameException("A hand-over does not match its checksum");
+                    }
+                    complete.put(id, decode(whole));
                 }
-                complete.put(id, decode(whole));
+            } catch (MalformedFrameException unreadable) {
+                onUnreadable.accept(String.valueOf(unreadable.getMessage()));
             }
         }
         return List.copyOf(complete.values());

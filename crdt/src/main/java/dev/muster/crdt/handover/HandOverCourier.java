@@ -6,13 +6,17 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
-import dev.muster.membership.wire.MalformedFrameException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,6 +33,9 @@ public final class HandOverCourier implements AutoCloseable {
 
     /** About ten minutes. */
     private static final int LOOKS_AFTER_DEPARTURE = 15;
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final int MAX_POLLS = 200;
 
     private final HandOverPlaces places;
     private final CrdtStore store;
@@ -82,7 +89,12 @@ public final class HandOverCourier implements AutoCloseable {
             nextLook.cancel();
         }
         if (isUp && !isClosed && remainingLooks > 0 && !places.all().isEmpty()) {
-            nextLook = threads.schedule(Duration.ofNanos(PAUSES.delayNanos(++lookCount)), executor, this::look);
+            // The members look at different times, so that usually only one of them posts a hand-over.
+            long pauseNanos = PAUSES.delayNanos(++lookCount);
+            nextLook = threads.schedule(
+                    Duration.ofNanos(ThreadLocalRandom.current().nextLong(pauseNanos / 2, pauseNanos * 3 / 2)),
+                    executor,
+                    this::look);
         }
     }
 
@@ -95,7 +107,7 @@ public final class HandOverCourier implements AutoCloseable {
                 }
             } catch (IOException | RuntimeException failure) {
                 isUnfinished = true;
-                LOG.debug("Cannot look for hand-overs in {}: [{}]", place.description(), failure.toString());
+                logFailedLook(place, failure);
             }
         }
         onLooked(isUnfinished);
@@ -108,32 +120,70 @@ public final class HandOverCourier implements AutoCloseable {
 
     /** Returns whether nothing is left to do for the batch. */
     private boolean deliver(HandOverPlace place, HandOverPlace.Batch batch) throws IOException {
-        List<HandOver> handOvers;
-        try {
-            handOvers = HandOver.fromChunks(batch.chunks());
-        } catch (MalformedFrameException unreadable) {
+        List<String> problems = new ArrayList<>();
+        if (!post(HandOver.fromChunks(batch.chunks(), problems::add)).isEmpty()) {
+            return false;
+        }
+        if (!problems.isEmpty()) {
             if (reportedProblems.add(place.description())) {
                 LOG.warn(
                         "A hand-over of replicated writes in {} is corrupt or from a later release, and stays there: [{}]",
                         place.description(),
-                        unreadable.getMessage());
+                        problems.get(0));
             }
             return true;
         }
-        boolean areAllMerged = true;
-        for (HandOver found : handOvers) {
-            HandOver handOver =
-                    found.clusterId() == places.clusterId().getAsLong() ? found : found.durablePart(durablePrefixes);
-            if (!handOver.isMergedInto(store)) {
-                areAllMerged = false;
-                handOver.post(store, store.replica());
-            }
-        }
-        if (!areAllMerged || !awaitSafe.getAsBoolean()) {
+        if (!awaitSafe.getAsBoolean()) {
             return false;
         }
         batch.deletion().run();
         return true;
+    }
+
+    /** Posts the hand-overs that are not merged yet, and returns them. */
+    private List<HandOver> post(List<HandOver> found) {
+        List<HandOver> missing = found.stream()
+                .map(handOver -> isOfThisCluster(handOver) ? handOver : handOver.durablePart(durablePrefixes))
+                .filter(handOver -> !handOver.isMergedInto(store))
+                .toList();
+        missing.forEach(handOver -> handOver.post(store, store.replica()));
+        return missing;
+    }
+
+    private boolean isOfThisCluster(HandOver handOver) {
+        return handOver.clusterId() == places.clusterId().getAsLong();
+    }
+
+    /**
+     * Returns a stage that completes when the hand-overs that earlier clusters have left are merged, or after ten
+     * seconds. It never fails, because later looks make up for any problem.
+     */
+    public CompletionStage<Void> awaitEarlierClusters() {
+        return CompletableFuture.runAsync(
+                () -> {
+                    List<HandOver> missing = new ArrayList<>();
+                    for (HandOverPlace place : places.all()) {
+                        try {
+                            for (HandOverPlace.Batch batch : place.read()) {
+                                missing.addAll(post(HandOver.fromChunks(batch.chunks(), problem -> {}).stream()
+                                        .filter(handOver -> !isOfThisCluster(handOver))
+                                        .toList()));
+                            }
+                        } catch (IOException | RuntimeException failure) {
+                            logFailedLook(place, failure);
+                        }
+                    }
+                    for (int poll = 0;
+                            poll < MAX_POLLS && !missing.stream().allMatch(handOver -> handOver.isMergedInto(store));
+                            poll++) {
+                        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+                    }
+                },
+                executor);
+    }
+
+    private static void logFailedLook(HandOverPlace place, Exception failure) {
+        LOG.debug("Cannot look for hand-overs in {}: [{}]", place.description(), failure.toString());
     }
 
     @Override

@@ -284,7 +284,7 @@ final class CrdtGarbageCollector {
                 }
                 unsettledCounters.remove(key);
                 written.add(key.shard());
-                return counter.settled(self.uid());
+                return ExpiryStamp.keptDuring(shard, self.uid(), key, current -> counter.settled(self.uid()));
             });
         }
     }
@@ -307,7 +307,12 @@ final class CrdtGarbageCollector {
                 CausalContext due = departed.without(waitingReplicas(nowNanos));
                 keys.forEach(key -> keyspace.write(
                         key.shard(),
-                        shard -> retirementDelta(shard, key, key.type().isCounter() ? due : departed)));
+                        shard -> ExpiryStamp.keptDuring(
+                                shard,
+                                self.uid(),
+                                key,
+                                current ->
+                                        retirementDelta(current, key, key.type().isCounter() ? due : departed))));
                 written.add(shardNumber);
             }
         }

@@ -21,10 +21,10 @@ public final class DataTransfers {
         /** This node has what each reachable peer had. A joining node waits for this. */
         RECEIVED,
         /**
-         * A reachable peer that is not leaving has what this node had, if there is such a peer. A leaving node waits
-         * for this.
+         * Each reachable peer that is not known to be leaving has what this node had. One is not enough, because it may
+         * be about to leave too.
          */
-        HELD_BY_ONE,
+        HELD_BY_REMAINING,
         /** Every peer has what this node had. */
         HELD_BY_ALL
     }
@@ -34,9 +34,15 @@ public final class DataTransfers {
      *
      * @param contexts this node's contexts at the start
      * @param doneShards for each peer, the shards that are known to have moved
+     * @param firstReports for each peer, the first context that it has reported for each shard
      */
     private record Request(
-            long id, Goal goal, long deadlineNanos, List<CausalContext> contexts, Map<NodeId, BitSet> doneShards) {}
+            long id,
+            Goal goal,
+            long deadlineNanos,
+            List<CausalContext> contexts,
+            Map<NodeId, BitSet> doneShards,
+            Map<NodeId, Map<Integer, CausalContext>> firstReports) {}
 
     private final Keyspace keyspace;
     private final List<Request> waiting = new ArrayList<>();
@@ -49,7 +55,7 @@ public final class DataTransfers {
         List<CausalContext> contexts = IntStream.range(0, Key.SHARDS)
                 .mapToObj(shard -> keyspace.shard(shard).context())
                 .toList();
-        waiting.add(new Request(requestId, goal, deadlineNanos, contexts, new HashMap<>()));
+        waiting.add(new Request(requestId, goal, deadlineNanos, contexts, new HashMap<>(), new HashMap<>()));
     }
 
     /** Asks the peers for their contexts of the shards that are still awaited, and returns the finished requests. */
@@ -59,15 +65,11 @@ public final class DataTransfers {
             List<Neighbor> asked = peers.stream()
                     .filter(peer -> switch (request.goal()) {
                         case RECEIVED -> !peer.isUnreachable;
-                        case HELD_BY_ONE -> !peer.isUnreachable && !peer.isLeaving;
+                        case HELD_BY_REMAINING -> !peer.isUnreachable && !peer.isLeaving;
                         case HELD_BY_ALL -> true;
                     })
                     .toList();
-            int needed = switch (request.goal()) {
-                case RECEIVED -> Math.max(asked.size(), Math.min(1, peers.size()));
-                case HELD_BY_ONE -> Math.min(1, asked.size());
-                case HELD_BY_ALL -> asked.size();
-            };
+            int needed = Math.max(asked.size(), request.goal() == Goal.RECEIVED ? Math.min(1, peers.size()) : 0);
             int reached = (int)
                     asked.stream().filter(peer -> checkOrQuery(request, peer)).count();
             return (reached >= needed || nowNanos - request.deadlineNanos() >= 0)
@@ -79,11 +81,19 @@ public final class DataTransfers {
     private boolean checkOrQuery(Request request, Neighbor peer) {
         BitSet done = request.doneShards().computeIfAbsent(peer.node, first -> new BitSet());
         for (int shard = done.nextClearBit(0); shard < Key.SHARDS; shard = done.nextClearBit(shard + 1)) {
-            boolean isDone = request.goal() == Goal.RECEIVED
-                    ? peer.hasConfirmed(
-                            shard, CausalContext.EMPTY, keyspace.shard(shard).context())
-                    : request.contexts().get(shard).leq(peer.seenDots(shard));
-            (isDone ? done : peer.shardsToQuery).set(shard);
+            CausalContext awaited = request.goal() == Goal.RECEIVED
+                    ? request.firstReports()
+                            .computeIfAbsent(peer.node, first -> new HashMap<>())
+                            .computeIfAbsent(shard, peer::reportedContext)
+                    : null;
+            if (awaited != null) {
+                done.set(shard, awaited.leq(keyspace.shard(shard).context()));
+            } else if (request.goal() != Goal.RECEIVED
+                    && request.contexts().get(shard).leq(peer.seenDots(shard))) {
+                done.set(shard);
+            } else {
+                peer.shardsToQuery.set(shard);
+            }
         }
         return done.cardinality() == Key.SHARDS;
     }

@@ -12,7 +12,6 @@ import dev.muster.crdt.causal.WriteHistory;
 import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.crdt.keyspace.Keyspace;
-import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -44,7 +43,8 @@ final class HandOverMerger {
     void mergePosted(long nowNanos, BiConsumer<Integer, CausalContext> onMerged) {
         List<byte[]> chunks = new ArrayList<>();
         AWSet.in(keyspace.shard(POSTED.shard()), POSTED).forEach(chunks::add);
-        for (HandOver handOver : decode(chunks)) {
+        // An unreadable one is from a later release, whose nodes merge it once one of them is first.
+        for (HandOver handOver : HandOver.fromChunks(chunks, problem -> {})) {
             if (isReady(handOver)) {
                 if (!handOver.isMergedInto(keyspace)) {
                     merge(nowNanos, handOver, onMerged);
@@ -55,14 +55,6 @@ final class HandOverMerger {
                 }
                 onMerged.accept(POSTED.shard(), CausalContext.EMPTY);
             }
-        }
-    }
-
-    private static List<HandOver> decode(List<byte[]> chunks) {
-        try {
-            return HandOver.fromChunks(chunks);
-        } catch (MalformedFrameException newerFormat) {
-            return List.of(); // A node of the release that posted it merges it later.
         }
     }
 

@@ -3,7 +3,6 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.PNCounter;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
-import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
@@ -11,10 +10,10 @@ import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.keyspace.ValueDeletion;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -22,7 +21,7 @@ import java.util.function.Function;
  * writers need no clock and pay nothing.
  *
  * <p>It scans each shard {@value #SCANS_PER_TIME_TO_LIVE} times per time to live. When a key differs from its
- * <em>stamp</em>, it writes a new one with the key's hashes and the current time, which is thus later than the last
+ * {@link ExpiryStamp}, it writes a new one with the key's hash and the current time, which is thus later than the last
  * write. Stamps are replicated and stored with their keys, so the next member continues from them. The deletion is an
  * ordinary one, which concurrent writes survive.
  *
@@ -46,57 +45,6 @@ final class KeyExpiry {
     private ExpiringPrefixes prefixes = ExpiringPrefixes.NONE;
     private int nextShard;
     private int work;
-
-    /**
-     * What a key looked like at some time. Garbage collection rewrites counters without changing their values, which
-     * must not count as a write, whereas additions that cancel out must.
-     *
-     * @param valueHash covers the values of counters and the dots of everything else
-     * @param totalsHash covers the dots of the totals of counters
-     * @param writersHash covers the replicas of those totals, and whether they have takeovers
-     */
-    private record Stamp(long millis, long valueHash, long totalsHash, long writersHash) {
-        static Stamp of(long millis, Shard shard, List<DotStore> values, DotStore timeToLive) {
-            long[] hashes = {timeToLive.hash(), 0, 0};
-            for (DotStore value : values) {
-                if (!value.key().type().isCounter()) {
-                    hashes[0] += value.hash();
-                    continue;
-                }
-                hashes[0] += Fingerprint.of(DotStore.empty(value.key()).hash(), new PNCounter(shard, value).value());
-                value.forEach(write -> {
-                    if (!PNCounter.isReset(write.content())) {
-                        hashes[1] += write.hash();
-                        hashes[2] += Fingerprint.of(write.replica(), PNCounter.isUnsettled(write.content()) ? 1 : 0);
-                    }
-                });
-            }
-            return new Stamp(millis, hashes[0], hashes[1], hashes[2]);
-        }
-
-        static Stamp decode(byte[] content) {
-            ByteBuffer bytes = ByteBuffer.wrap(content);
-            return new Stamp(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
-        }
-
-        byte[] encode() {
-            return ByteBuffer.allocate(4 * Long.BYTES)
-                    .putLong(millis)
-                    .putLong(valueHash)
-                    .putLong(totalsHash)
-                    .putLong(writersHash)
-                    .array();
-        }
-
-        boolean wasWrittenSince(Stamp earlier) {
-            return valueHash != earlier.valueHash
-                    || (totalsHash != earlier.totalsHash && writersHash == earlier.writersHash);
-        }
-
-        Stamp at(long nextMillis) {
-            return new Stamp(nextMillis, valueHash, totalsHash, writersHash);
-        }
-    }
 
     KeyExpiry(long replica, Keyspace keyspace) {
         this.replica = replica;
@@ -166,19 +114,23 @@ final class KeyExpiry {
             remove(stamps);
             return;
         }
-        Stamp current = Stamp.of(nowMillis, shard, values, timeToLive);
-        Write latest = stamps.last();
-        Stamp stamp = latest == null ? null : Stamp.decode(latest.content());
-        if (stamp == null || current.wasWrittenSince(stamp)) {
-            writeStamp(stamps, current);
-        } else if (nowMillis - stamp.millis() < millis) {
-            if (!current.at(stamp.millis()).equals(stamp)) {
-                writeStamp(stamps, current.at(stamp.millis()));
-            }
+        long emptyHash = ExpiryStamp.hashOf(shard, timeToLive);
+        long hash = emptyHash
+                + values.stream()
+                        .mapToLong(value -> ExpiryStamp.hashOf(shard, value))
+                        .sum();
+        OptionalLong sinceMillis = ExpiryStamp.readAll(shard, name).stream()
+                .filter(stamp -> stamp.hash() == hash)
+                .mapToLong(ExpiryStamp::millis)
+                .max();
+        if (sinceMillis.isEmpty()) {
+            writeStamp(name, new ExpiryStamp(nowMillis, hash));
+        } else if (nowMillis - sinceMillis.getAsLong() < millis) {
+            return;
         } else if (ownTime != null && !values.isEmpty()) {
             // The time to live stays for another scan, so that it still applies to a concurrent write.
             values.forEach(this::remove);
-            writeStamp(stamps, Stamp.of(stamp.millis(), shard, List.of(), timeToLive));
+            writeStamp(name, new ExpiryStamp(sinceMillis.getAsLong(), emptyHash));
         } else {
             values.forEach(this::remove);
             remove(timeToLive);
@@ -194,8 +146,8 @@ final class KeyExpiry {
                 && !(type.isCounter() && new PNCounter(shard, writes).isEmpty());
     }
 
-    private void writeStamp(DotStore stamps, Stamp stamp) {
-        write(stamps.key(), shard -> shard.written(replica, stamps.key(), stamp.encode(), stamps.dots()));
+    private void writeStamp(String name, ExpiryStamp stamp) {
+        write(HiddenKeys.expiryStamp(name), shard -> stamp.written(shard, replica, name));
     }
 
     /** Deleting a counter undoes its current totals, so a counter that has changed since the scan is left alone. */

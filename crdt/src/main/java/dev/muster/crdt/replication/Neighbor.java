@@ -155,6 +155,11 @@ final class Neighbor {
         }
     }
 
+    @Nullable
+    CausalContext reportedContext(int shard) {
+        return reportedContexts.get(shard);
+    }
+
     CausalContext seenDots(int shard) {
         return seenByShard.getOrDefault(shard, CausalContext.EMPTY);
     }

@@ -148,6 +148,11 @@ public final class Replicator {
         neighbor.isLeaving |= event instanceof MembershipEvent.Leaving;
     }
 
+    /** Gives up this node's rights to all bounded counters. */
+    public void releaseRights() {
+        rights.releaseOwnRights().forEach(this::onLocalWrite);
+    }
+
     /** Notes that this node has begun to shut down. */
     public void onStopping() {
         isStopping = true;
@@ -355,7 +360,7 @@ public final class Replicator {
      */
     public List<AddressedMessage> close(long nowNanos) {
         onStopping();
-        rights.releaseOwnRights().forEach(this::onLocalWrite);
+        releaseRights();
         durableWriter.beginFinalCommit();
         List<AddressedMessage> outgoing = new ArrayList<>();
         neighbors.values().forEach(neighbor -> sendPendingDeltas(nowNanos, neighbor, bufferBytes, outgoing));

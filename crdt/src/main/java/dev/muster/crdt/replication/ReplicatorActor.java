@@ -364,7 +364,11 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private Behavior<Command> onStopping(Stopping stopping) {
         replicator.onStopping();
-        return stopping == Stopping.DOWNED ? Behaviors.stopped() : this;
+        if (stopping == Stopping.LEAVING) {
+            return this;
+        }
+        replicator.releaseRights();
+        return Behaviors.stopped();
     }
 
     private void logHandOver(HandOverReport report) {

@@ -64,6 +64,20 @@ class ExpiryTest {
     }
 
     @Test
+    void another_node_s_write_counts_even_if_it_restores_the_value() {
+        start(Duration.ofSeconds(20), 0, 1);
+        cluster.node(0).store.counterSlot(COUNTER).add(1);
+        cluster.runFor(15 * SECOND);
+        CrdtStore other = cluster.node(1).store;
+        other.resetCounter(other.counterSlot(COUNTER));
+        other.counterSlot(COUNTER).add(1);
+
+        cluster.runFor(19 * SECOND);
+
+        assertThat(valueAt(0, COUNTER)).isEqualTo(1);
+    }
+
+    @Test
     void neither_a_restart_of_all_nodes_nor_a_takeover_restarts_the_time() {
         start(Duration.ofSeconds(30), 0);
         cluster.node(0).store.counterSlot(COUNTER).add(3);
@@ -109,7 +123,7 @@ class ExpiryTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("chaos")
     void a_million_expired_keys_leave_no_memory_behind() {
         List<String> roles = new ArrayList<>(Crdts.roles(List.of()));
         roles.addAll(Crdts.expiryRoles(Map.of("user/", Duration.ofSeconds(2))));

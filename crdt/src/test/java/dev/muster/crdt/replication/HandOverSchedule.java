@@ -35,6 +35,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.Assertions;
 
 /**
  * Writes on both sides of partitions until the smaller side is downed, then delivers its hand-overs late, repeatedly
@@ -158,6 +159,7 @@ final class HandOverSchedule {
             write(running, 5);
             cluster.network().crash(node.id.address());
             running.remove(node);
+            node.replicator.releaseRights();
             handOvers.add(
                     new HandOver(node.id.uid(), 1, DurableKeyPrefixes.NONE, node.store.collectHandOver()).toChunks());
         }
@@ -178,7 +180,8 @@ final class HandOverSchedule {
 
     private HandOver post(List<byte[]> chunks) {
         SimulatedCluster.Node poster = pick(cluster.all());
-        HandOver handOver = tampering.apply(HandOver.fromChunks(chunks).get(0));
+        HandOver handOver =
+                tampering.apply(HandOver.fromChunks(chunks, Assertions::fail).get(0));
         handOver.post(poster.store, poster.id.uid());
         return handOver;
     }
@@ -222,7 +225,7 @@ final class HandOverSchedule {
 
     private void writeStock(CrdtStore store, long other) {
         long self = store.replica();
-        long amount = 1 + random.nextInt(9);
+        long amount = 1L + random.nextInt(9);
         store.update(STOCK.shard(), shard -> {
             BoundedCounter stock = BoundedCounter.in(shard, STOCK);
             int choice = random.nextInt(10);

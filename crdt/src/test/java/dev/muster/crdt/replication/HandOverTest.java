@@ -16,6 +16,7 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 /** Tests the cases that {@link HandOverSchedule} does not reach. */
@@ -36,7 +37,7 @@ class HandOverTest {
 
     private void deliver(HandOver handOver) {
         SimulatedCluster.Node poster = cluster.all().get(0);
-        HandOver.fromChunks(handOver.toChunks()).get(0).post(poster.store, poster.id.uid());
+        HandOver.fromChunks(handOver.toChunks(), Assertions::fail).get(0).post(poster.store, poster.id.uid());
         cluster.runFor(10 * SECOND);
         assertThat(cluster.areEqual()).isTrue();
     }

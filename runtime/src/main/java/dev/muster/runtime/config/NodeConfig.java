@@ -237,7 +237,7 @@ public final class NodeConfig {
         values.put("pekko.cluster.sharding.updating-state-timeout", "1 s");
         values.put("pekko.cluster.sharding.waiting-for-state-timeout", "1 s");
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
-        // A leaving node waits up to ten seconds until another member has its replicated data.
+        // A leaving node waits up to ten seconds until the other members have its replicated data.
         values.put("pekko.coordinated-shutdown.phases.service-stop.timeout", "12 s");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share

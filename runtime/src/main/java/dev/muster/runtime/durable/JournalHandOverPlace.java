@@ -73,8 +73,12 @@ public final class JournalHandOverPlace implements HandOverPlace {
             if (last > 0) {
                 view.replay(persistenceId, 1, last, event -> chunks.add((byte[]) event.payload()));
             }
-            Deletion deletion = () ->
-                    withFence(System.nanoTime() + TIMEOUT.toNanos(), (session, highest) -> session.deleteTo(last));
+            // Under the fence, a writer has either appended nothing since, or has to start over.
+            Deletion deletion = () -> withFence(
+                    System.nanoTime() + TIMEOUT.toNanos(),
+                    (session, highest) -> highest == last
+                            ? session.deleteTo(last)
+                            : CompletableFuture.failedFuture(new IOException("a hand-over was added")));
             return chunks.isEmpty() ? List.of() : List.of(new Batch(chunks, deletion));
         }
     }

@@ -3,7 +3,9 @@ package dev.muster.sharding.cluster.placement;
 import static dev.muster.sharding.cluster.placement.ConsistentHashAllocation.hostAndPort;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -15,14 +17,19 @@ import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
 
 /**
  * Fills the {@link StoreAccessTable} of every member. A host that has lost the store reports that every second. While
  * any host does, the others probe the store and report each success. A healthy cluster sends nothing.
+ *
+ * <p>A node whose {@link HostingGate} is closed reports all its types in the same way, so that it gets no shards yet.
  */
 final class StoreAccessActor extends AbstractActorWithTimers {
     static final String NAME = "muster-store-access";
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Duration GATE_REPORT_INTERVAL = Duration.ofMillis(250);
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final StoreAccessTable table;
@@ -30,9 +37,15 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private final BooleanSupplier isStoreLost;
     private final Supplier<CompletionStage<?>> probe;
     private boolean isProbing;
+    private long gateReportCount;
 
     private enum Tick implements NoSerializationVerificationNeeded {
         INSTANCE
+    }
+
+    private enum Gate implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        CLOSED,
+        OPENED
     }
 
     private record ProbeEnded(boolean hasSucceeded)
@@ -52,6 +65,12 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     @Override
     public void preStart() {
         cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberRemoved.class);
+        CompletableFuture<?> gate = HostingGate.of(getContext().getSystem()).whenOpen();
+        if (!gate.isDone()) {
+            getTimers().startTimerWithFixedDelay(Gate.CLOSED, Gate.CLOSED, GATE_REPORT_INTERVAL);
+            ActorRef self = getSelf();
+            CompletableFuture<Void> unused = gate.thenRun(() -> self.tell(Gate.OPENED, ActorRef.noSender()));
+        }
         if (!storedTypes.isEmpty()) {
             getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, REPORT_INTERVAL);
         }
@@ -66,6 +85,8 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     public Receive createReceive() {
         return receiveBuilder()
                 .matchEquals(Tick.INSTANCE, tick -> reportOrProbe())
+                .matchEquals(Gate.CLOSED, closed -> reportClosedGate())
+                .matchEquals(Gate.OPENED, opened -> onGateOpened())
                 .match(ProbeEnded.class, this::onProbeEnded)
                 .match(StoreAccessReport.class, this::onReport)
                 .match(
@@ -75,7 +96,27 @@ final class StoreAccessActor extends AbstractActorWithTimers {
                 .build();
     }
 
+    /** Each report has another extra name, because equal reports would add up to an evacuation. */
+    private void reportClosedGate() {
+        List<String> types =
+                new ArrayList<>(ClusterSharding.get(getContext().getSystem()).getShardTypeNames());
+        if (!types.isEmpty()) {
+            types.add("joining " + ++gateReportCount);
+            broadcast(new StoreAccessReport(types));
+        }
+    }
+
+    private void onGateOpened() {
+        getTimers().cancel(Gate.CLOSED);
+        if (gateReportCount > 0) {
+            broadcast(StoreAccessReport.REACHED);
+        }
+    }
+
     private void reportOrProbe() {
+        if (getTimers().isTimerActive(Gate.CLOSED)) {
+            return;
+        }
         if (isStoreLost.getAsBoolean()) {
             broadcast(new StoreAccessReport(storedTypes));
         } else if (!isProbing && table.hasBlockedHost(System.nanoTime())) {
