@@ -159,7 +159,7 @@ public final class HandOverCourier implements AutoCloseable {
      * seconds. It never fails, because later looks make up for any problem.
      */
     public CompletionStage<Void> awaitEarlierClusters() {
-        return CompletableFuture.runAsync(
+        CompletableFuture<@Nullable Void> merged = CompletableFuture.runAsync(
                 () -> {
                     List<HandOver> missing = new ArrayList<>();
                     for (HandOverPlace place : places.all()) {
@@ -180,6 +180,7 @@ public final class HandOverCourier implements AutoCloseable {
                     }
                 },
                 executor);
+        return threads.completeOnTimeout(merged, null, POLL_INTERVAL.multipliedBy(MAX_POLLS));
     }
 
     private static void logFailedLook(HandOverPlace place, Exception failure) {

@@ -230,8 +230,25 @@ public final class CrdtStore implements Keyspace {
     public void update(int shardNumber, Function<Shard, Delta> mutator) {
         write(shardNumber, shard -> {
             gate.requireOpen();
-            return mutator.apply(shard);
+            Delta delta = mutator.apply(shard);
+            return shortestTimeToLiveMillis(shardNumber) == Long.MAX_VALUE ? delta : withoutExpiryStamps(shard, delta);
         });
+    }
+
+    /**
+     * Lets a removal also remove the stamps of its keys. It could otherwise restore the state that a stamp describes.
+     */
+    private Delta withoutExpiryStamps(Shard shard, Delta delta) {
+        if (!delta.writes().isEmpty()) {
+            return delta;
+        }
+        CausalContext.Builder stamps = new CausalContext.Builder();
+        shard.forEachWrite(delta.replaced(), write -> {
+            stamps.add(shard.key(HiddenKeys.expiryStamp(write.key().topLevelName()))
+                    .dots());
+            return true;
+        });
+        return shard.together(List.of(current -> delta, current -> current.removed(replica, stamps.build())));
     }
 
     /** Makes all further writes of the application fail. */

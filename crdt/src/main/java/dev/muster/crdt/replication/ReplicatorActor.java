@@ -83,6 +83,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private KnownMembers knownMembers = KnownMembers.EMPTY;
     private long lastWorkNanos = System.nanoTime();
+    private long lastTickEndNanos = lastWorkNanos;
     private boolean isResting;
     private boolean isClosing;
     private boolean isDowned;
@@ -222,7 +223,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Tick.class, tick -> onTick())
+                .onMessage(Tick.class, tick -> onTimer())
                 .onMessage(Envelope.class, this::onEnvelope)
                 .onMessage(MembershipChanged.class, membershipChanged -> onMembershipEvent(membershipChanged.event()))
                 .onMessage(MalformedFrame.class, this::onMalformedFrame)
@@ -261,6 +262,20 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                 .onMessage(CloseTimeout.class, closeTimeout -> Behaviors.stopped())
                 .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
+    }
+
+    /**
+     * Skips the ticks that have queued up behind a slow one, so that they do not hold up the messages of other nodes.
+     */
+    private Behavior<Command> onTimer() {
+        if (!isResting
+                && System.nanoTime() - lastTickEndNanos
+                        < settings.flushInterval().toNanos() / 4) {
+            return this;
+        }
+        Behavior<Command> next = onTick();
+        lastTickEndNanos = System.nanoTime();
+        return next;
     }
 
     private Behavior<Command> onTick() {

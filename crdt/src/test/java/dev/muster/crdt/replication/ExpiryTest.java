@@ -3,6 +3,7 @@ package dev.muster.crdt.replication;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.crdt.AWSet;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.causal.Key;
@@ -75,6 +76,21 @@ class ExpiryTest {
         cluster.runFor(19 * SECOND);
 
         assertThat(valueAt(0, COUNTER)).isEqualTo(1);
+    }
+
+    @Test
+    void an_addition_that_is_removed_at_once_counts_as_a_write() {
+        start(Duration.ofSeconds(20), 0, 1);
+        Key key = new Key("kept/set", Key.Type.SET);
+        DurableSchedule.add(cluster.node(0), key, 1);
+        cluster.runFor(15 * SECOND);
+        CrdtStore other = cluster.node(1).store;
+        DurableSchedule.add(cluster.node(1), key, 2);
+        other.update(key.shard(), shard -> AWSet.in(shard, key).removed(other.replica(), DurableSchedule.element(2)));
+
+        cluster.runFor(19 * SECOND);
+
+        assertThat(DurableSchedule.set(cluster.node(0), key).size()).isEqualTo(1);
     }
 
     @Test
