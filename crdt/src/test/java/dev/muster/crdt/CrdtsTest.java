@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -119,8 +120,12 @@ class CrdtsTest {
             }
             b.crdts.boundedCounters().get("stock").add(5);
             await("the stock", () -> a.crdts.boundedCounters().get("stock").value() == 5);
-            a.crdts.counters().get("clicks").increment(); // Makes the flush wait for the other node.
-            CompletionStage<Void> blocked = a.crdts.flush(Level.ALL, TIMEOUT).thenRun(() -> awaitEnd(end));
+            // The callback is attached on another thread, which it blocks if the flush has already completed.
+            a.crdts.counters().get("clicks").increment();
+            CompletionStage<Void> flushed = a.crdts.flush(Level.ALL, TIMEOUT);
+            CompletionStage<Void> blocked = CompletableFuture.supplyAsync(
+                            () -> flushed.thenRun(() -> awaitEnd(end)), task -> new Thread(task).start())
+                    .thenCompose(stage -> stage);
 
             CompletionStage<Boolean> taken =
                     a.crdts.boundedCounters().get("stock").take(5, TIMEOUT);

@@ -479,15 +479,24 @@ public final class Replicator {
 
     /**
      * Builds the next delta for a neighbor. Dots whose replacement record was discarded are sent last, as dead dots,
-     * after all live writes are acknowledged. Otherwise the neighbor could drop a write before it has the one that
-     * replaced it.
+     * together with all live writes that are not acknowledged yet. Otherwise the neighbor could drop a write before it
+     * has the one that replaced it.
      */
     private Delta deltaForPendingDots(Neighbor to, int shardNumber, CausalContext pending, int maxBytes) {
         Shard shard = keyspace.shard(shardNumber);
         Delta delta = shard.delta(pending, maxBytes);
-        return !delta.isEmpty() || !to.inFlightDots(shardNumber).isEmpty()
+        // A delta of less than half the limit has not been cut short.
+        int completeBelowBytes = maxBytes / 2;
+        if (delta.sizeBytes() >= completeBelowBytes || pending.leq(delta.context())) {
+            return delta;
+        }
+        Delta live = shard.delta(pending.union(to.inFlightDots(shardNumber)), maxBytes);
+        return live.sizeBytes() >= completeBelowBytes
                 ? delta
-                : new Delta(List.of(), List.of(), pending.head(Math.max(1, maxBytes / RUN_BYTES)));
+                : new Delta(
+                        live.writes(),
+                        live.replacements(),
+                        pending.subtract(live.context()).head(Math.max(1, completeBelowBytes / RUN_BYTES)));
     }
 
     private static Neighbor.InFlightBatch takePendingAsBatch(Neighbor to, List<ReplicationMessage.ShardDelta> parts) {

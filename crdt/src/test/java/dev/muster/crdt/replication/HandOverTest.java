@@ -13,6 +13,8 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.faults.Delay;
+import dev.muster.faults.LinkFaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -96,6 +98,29 @@ class HandOverTest {
         assertThat(next.store.counterSlot(DurableSchedule.COUNTER).value()).isEqualTo(7);
         assertThat(set(next, SET).size()).isEqualTo(2);
         assertThat(set(next, DurableSchedule.PASSING).size()).isZero();
+    }
+
+    @Test
+    void a_joining_node_catches_up_while_a_counter_is_written_without_a_pause() {
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(SECOND / 20, SECOND / 19)));
+        SimulatedCluster.Node writer = cluster.node(0);
+        cluster.network()
+                .schedulePeriodicTimer(
+                        writer.id.address(),
+                        SECOND / 100,
+                        nowNanos -> writer.store
+                                .counterSlot(DurableSchedule.COUNTER)
+                                .add(1));
+        cluster.runFor(5 * SECOND);
+        cluster.crash(1);
+        cluster.crash(2);
+        cluster.runFor(5 * SECOND);
+        SimulatedCluster.Node joiner = cluster.start(3);
+
+        joiner.replicator.requestTransfer(
+                cluster.network().nowNanos(), 1, DataTransfers.Goal.RECEIVED, Duration.ofSeconds(10));
+
+        assertThat(cluster.end(joiner).reached()).isEqualTo(1);
     }
 
     @Test
