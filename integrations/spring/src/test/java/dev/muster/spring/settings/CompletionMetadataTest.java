@@ -25,6 +25,7 @@ class CompletionMetadataTest {
             "management.muster.pages.enabled",
             "spring.muster.problem-details.enabled",
             "spring.muster.topics.enabled",
+            "spring.muster.readiness.exclude",
             "spring.muster.sse.keep-alive",
             "spring.muster.sse.stall-timeout",
             "spring.muster.api.path-prefix");
