@@ -7,6 +7,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.causal.WriteHistory;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -316,6 +317,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      * <p>The replica's rights are released, unless it gave some away that this node has not seen. Its recipient may
      * have spent those, so they stay frozen with the rest.
      */
+    @Internal
     public Delta handedOver(WriteHistory history) {
         Write last = history.last();
         Write live = writes.latest().get(last.replica());

@@ -11,6 +11,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.causal.WriteHistory;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
@@ -157,11 +158,13 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /** Returns whether the content is that of a reset or deletion, rather than of a total. */
+    @Internal
     public static boolean isReset(byte[] content) {
         return CounterContent.isReset(content);
     }
 
     /** Returns the replicas whose additions the reset with this content has observed, but finds no total of. */
+    @Internal
     public List<Long> findReplicasMissedBy(byte[] content) {
         DecodedWrites decoded = new DecodedWrites();
         CausalContext observed = observedBy(content);
@@ -176,6 +179,7 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /** Returns the dots of the totals that the reset with this content has observed. */
+    @Internal
     public static CausalContext observedBy(byte[] content) {
         CausalContext.Builder dots = new CausalContext.Builder();
         if (CounterContent.decode(content) instanceof Reset reset) {
@@ -188,6 +192,7 @@ public record PNCounter(Shard shard, DotStore writes) {
      * Returns the delta that adds the last total of a stopped replica, under that total's own dot. If an earlier total
      * was taken over or deleted, it becomes the baseline. No replica may take over totals of this counter concurrently.
      */
+    @Internal
     public Delta handedOver(WriteHistory history) {
         Write last = history.last();
         DecodedWrites decoded = new DecodedWrites();

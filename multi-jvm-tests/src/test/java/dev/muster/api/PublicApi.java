@@ -1,5 +1,6 @@
 package dev.muster.api;
 
+import dev.muster.membership.marker.Internal;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +35,7 @@ import java.util.stream.Stream;
 /**
  * Lists the public API, one line per signature: the public types of the given packages, the given types, the types that
  * their signatures refer to, and all their public and protected members. Details that may change, such as declaration
- * order and {@code synchronized}, are left out.
+ * order and {@code synchronized}, are left out, as are methods marked {@link Internal}.
  */
 final class PublicApi {
     private static final String OURS = "dev.muster.";
@@ -129,7 +130,8 @@ final class PublicApi {
                 holder.equals(type) ? Arrays.stream(holder.getDeclaredConstructors()) : Stream.empty();
         return Stream.of(
                         constructors,
-                        Arrays.stream(holder.getDeclaredMethods()),
+                        Arrays.stream(holder.getDeclaredMethods())
+                                .filter(method -> !method.isAnnotationPresent(Internal.class)),
                         Arrays.stream(holder.getDeclaredFields()))
                 .flatMap(members -> members)
                 .map(Member.class::cast)

@@ -1,5 +1,6 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -121,6 +122,7 @@ public record Key(String name, Type type) implements Comparable<Key> {
     }
 
     /** Returns the name of the outermost map, or the whole name for a top-level key. */
+    @Internal
     public String topLevelName() {
         int end = name.indexOf(DIVIDER);
         return end < 0 ? name : name.substring(0, end);

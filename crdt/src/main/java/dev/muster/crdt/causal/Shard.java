@@ -1,5 +1,6 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -263,6 +264,7 @@ public final class Shard {
     }
 
     /** Passes the replacement records that have one of these dots to the visitor, until it returns false. */
+    @Internal
     public void forEachReplacement(CausalContext dots, Predicate<Replacement> visitor) {
         forEachWithDotIn(dots, replacements, Replacement::searchKey, Replacement::dot, visitor);
     }
@@ -296,6 +298,7 @@ public final class Shard {
     }
 
     /** Returns the live write with this dot, or null if there is none. */
+    @Internal
     public @Nullable Write findWrite(Dot dot) {
         return writes.find(Write.searchKey(dot));
     }

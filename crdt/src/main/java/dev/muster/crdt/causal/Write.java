@@ -1,5 +1,6 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -91,6 +92,7 @@ public final class Write {
     }
 
     /** Returns the delta that makes this write with other content, and replaces the given dots. */
+    @Internal
     public Delta withContent(byte[] nextContent, CausalContext replaced) {
         return new Delta(
                 List.of(new Write(dot(), key, nextContent)),

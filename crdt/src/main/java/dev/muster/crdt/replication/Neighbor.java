@@ -2,6 +2,7 @@ package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.membership.NodeId;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -45,6 +46,9 @@ final class Neighbor {
     private final LinkedHashMap<Long, InFlightBatch> inFlight = new LinkedHashMap<>();
     private long inFlightBytes;
     private long lastBatchId;
+
+    /** The last shard of the previous batch. */
+    int lastSentShard = -1;
 
     long retransmitAtNanos;
     /** The number of consecutive acknowledgment timeouts. */
@@ -105,6 +109,14 @@ final class Neighbor {
         if (!missing.isEmpty()) {
             pendingByShard.merge(shard, missing, CausalContext::union);
         }
+    }
+
+    /** Returns the shards with pending dots, starting after {@link #lastSentShard}. */
+    List<Integer> pendingShardsInTurn() {
+        List<Integer> shards =
+                new ArrayList<>(pendingByShard.tailMap(lastSentShard, false).keySet());
+        shards.addAll(pendingByShard.headMap(lastSentShard, true).keySet());
+        return shards;
     }
 
     /** Adds the dots to those that the neighbor is known to have observed. */

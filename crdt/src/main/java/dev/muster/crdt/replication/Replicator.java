@@ -19,6 +19,7 @@ import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -461,19 +462,23 @@ public final class Replicator {
         }
     }
 
+    /** Continues after the last shard of the previous batch, so that busy shards cannot starve the later ones. */
     private List<ReplicationMessage.ShardDelta> nextBatch(Neighbor to) {
         List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
         long remainingBytes = TARGET_MESSAGE_BYTES;
-        for (Map.Entry<Integer, CausalContext> pending : to.pendingByShard.entrySet()) {
+        for (int shard : to.pendingShardsInTurn()) {
             if (remainingBytes <= 0) {
                 break;
             }
-            Delta delta = deltaForPendingDots(to, pending.getKey(), pending.getValue(), (int) remainingBytes);
+            CausalContext pending = to.pendingByShard.getOrDefault(shard, CausalContext.EMPTY);
+            Delta delta = deltaForPendingDots(to, shard, pending, (int) remainingBytes);
             if (!delta.isEmpty()) {
-                parts.add(new ReplicationMessage.ShardDelta(pending.getKey(), delta));
+                parts.add(new ReplicationMessage.ShardDelta(shard, delta));
                 remainingBytes -= delta.sizeBytes();
+                to.lastSentShard = shard;
             }
         }
+        parts.sort(Comparator.comparingInt(ReplicationMessage.ShardDelta::shard));
         return parts;
     }
 

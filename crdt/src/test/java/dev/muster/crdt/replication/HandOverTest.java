@@ -124,6 +124,33 @@ class HandOverTest {
     }
 
     @Test
+    void every_shard_gets_its_turn_while_writes_outpace_the_network() {
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(SECOND / 4, SECOND / 3)));
+        SimulatedCluster.Node writer = cluster.node(0);
+        List<Key> keys = IntStream.range(0, 1000)
+                .mapToObj(number -> new Key("busy-" + number, Key.Type.SET))
+                .toList();
+        byte[] content = new byte[2000];
+        cluster.network()
+                .schedulePeriodicTimer(
+                        writer.id.address(),
+                        SECOND / 4,
+                        nowNanos -> keys.forEach(key -> writer.store.update(
+                                key.shard(),
+                                shard -> shard.written(
+                                        writer.id.uid(),
+                                        key,
+                                        content,
+                                        shard.key(key).dots()))));
+
+        cluster.runFor(20 * SECOND);
+
+        assertThat(keys)
+                .allMatch(key ->
+                        !cluster.node(1).store.shard(key.shard()).key(key).isEmpty());
+    }
+
+    @Test
     void a_joining_node_is_not_satisfied_by_another_that_has_no_data_either() {
         cluster = new SimulatedCluster(1, CrdtSettings.lan(), 1);
         add(cluster.node(0), SET, 1);
