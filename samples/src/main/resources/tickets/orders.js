@@ -1,7 +1,6 @@
 // The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
-import { listen } from "./muster-events.js";
+import { element, listenWhileVisible, showConnection } from "./page.js";
 
-const element = (id) => document.getElementById(id);
 const STAGES = {
   HELD: "Held",
   WAITING: "Waiting for the payment provider",
@@ -22,16 +21,16 @@ function watchPage(newTokens) {
   element("newer").disabled = tokens.length === 0;
   element("older").disabled = true;
   stopWatching();
-  stopWatching = listen(`/live/orders?${query}`, {
+  stopWatching = listenWhileVisible(`/live/orders?${query}`, {
     message: showPage,
-    disconnected: () => (element("connection").textContent = "Reconnecting…"),
+    disconnected: () => showConnection("doubt", "Reconnecting…"),
     // A release that changes the view's indexes may refuse the tokens of the previous one.
-    refused: () => (tokens.length > 0 ? watchPage([]) : (element("connection").textContent = "Not available")),
+    refused: () => (tokens.length > 0 ? watchPage([]) : showConnection("bad", "Not available")),
   });
 }
 
 function showPage({ rows, next, failedEntities }) {
-  element("connection").textContent = failedEntities > 0 ? `Live, except for ${failedEntities} orders` : "Live";
+  showConnection("good", failedEntities > 0 ? `Live, except for ${failedEntities} orders` : "Live");
   element("orders").replaceChildren(...rows.map(createRow));
   element("empty").hidden = rows.length > 0;
   element("page").textContent = `Page ${tokens.length + 1}`;

@@ -268,6 +268,14 @@ public final class Swim {
     }
 
     /**
+     * Returns the suspicion level that one unanswered ping causes. A member that stays silent at this level until the
+     * end of the protocol period becomes a suspect.
+     */
+    public double suspicionThreshold() {
+        return -StrictMath.log10(state.loss.probability()) / (1 + state.health.score());
+    }
+
+    /**
      * Returns the estimated 99th percentile of the round-trip time to {@code node}, or empty if there are no samples.
      */
     public Optional<Duration> roundTripP99(NodeId node) {

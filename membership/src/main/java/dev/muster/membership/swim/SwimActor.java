@@ -158,7 +158,11 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     private Behavior<Command> onFrame(ControlFrame frame) {
         setup.transport()
                 .decodeOrDrop(frame, setup.codec()::isFromSameCluster, setup.codec()::decode)
-                .ifPresent(packet -> performOutputs(swim.receive(nowNanos(), packet)));
+                .ifPresent(packet -> {
+                    long nowNanos = nowNanos();
+                    setup.view().probeLog.onReceived(nowNanos, packet.from(), packet.message());
+                    performOutputs(swim.receive(nowNanos, packet));
+                });
         return this;
     }
 
@@ -238,6 +242,7 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     @Override
     public void onSend(SwimOutput.Send output) {
         setup.transport().send(output.to(), setup.codec().encode(output.packet()));
+        setup.view().probeLog.onSent(nowNanos(), output.to(), output.packet().message());
     }
 
     @Override
@@ -342,6 +347,7 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
         if (nowNanos() - lastPublishNanos >= waitNanos) {
             lastPublishNanos = nowNanos();
             hasUnpublishedChanges = false;
+            setup.view().suspicionThreshold = swim.suspicionThreshold();
             setup.view().publish(buildMembershipHealth(), collectCounters());
         }
     }

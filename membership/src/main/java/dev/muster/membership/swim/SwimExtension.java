@@ -94,6 +94,16 @@ public final class SwimExtension implements Extension {
         return running.map(swim -> swim.view().health()).orElse(MembershipHealth.UNKNOWN);
     }
 
+    /** Returns the {@linkplain Swim#suspicionThreshold threshold} of the levels in {@link #health}, or 0 without SWIM. */
+    public double suspicionThreshold() {
+        return running.map(swim -> swim.view().suspicionThreshold).orElse(0.0);
+    }
+
+    /** Returns the latest entries of the {@link ProbeLog}. The first call returns none, and starts the recording. */
+    public List<ProbeLog.Entry> readProbes() {
+        return running.map(swim -> swim.view().probeLog.read(System.nanoTime())).orElse(List.of());
+    }
+
     /**
      * Returns the counters of the state machine, which are published together with {@link #health}, and those of the
      * transport.

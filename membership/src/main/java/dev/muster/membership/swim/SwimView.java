@@ -29,6 +29,8 @@ public final class SwimView {
 
     private final ConcurrentMap<ContactPoint, PeerState> peerStates = new ConcurrentHashMap<>();
     private final Set<NodeId> downedNodes = ConcurrentHashMap.newKeySet();
+    final ProbeLog probeLog = new ProbeLog();
+    volatile double suspicionThreshold;
     private volatile boolean isIsolated;
     private volatile MembershipHealth health = MembershipHealth.UNKNOWN;
     private volatile SortedMap<String, Long> counts = Collections.emptySortedMap();

@@ -21,6 +21,7 @@ import java.util.TreeMap;
  * @param at when the data was captured, in epoch milliseconds
  * @param tickMillis the same moment on a monotonic clock; comparable only within one {@code run}
  * @param run identifies this process among those that have used the same address
+ * @param features the optional features that this node uses, which decide the panels that are shown
  * @param faults the failing readiness checks, which {@code /ready} also shows without a token
  * @param latencies the latencies of asks from this node, by entity type; they are in this frequently refreshed section
  *     because asks are timed only while the latencies are polled often
@@ -32,6 +33,7 @@ record ClusterSection(
         long tickMillis,
         String run,
         String name,
+        List<String> features,
         Self self,
         List<Readiness.Fault> faults,
         Totals totals,
@@ -47,11 +49,11 @@ record ClusterSection(
     record Self(String address, boolean hasLease, int localHealth, boolean isolated) {}
 
     /** Current totals. {@code writes} and {@code errors} are cumulative since the node started. */
-    record Totals(int members, long reachable, long entities, long held, long writes, long errors) {}
+    record Totals(int members, long reachable, long held, long writes, long errors) {}
 
     record AskLatency(double medianMillis, double p99Millis) {}
 
-    static ClusterSection capture(Node node, NodeLease lease, ShardingCounters counters) {
+    static ClusterSection capture(Node node, NodeLease lease, ShardingCounters counters, List<String> features) {
         List<AdminViews.MemberRow> members = AdminViews.memberRows(node.membership());
         MembershipHealth health = node.membership().health();
         List<Decision> decisions = node.membership().decisions();
@@ -60,6 +62,7 @@ record ClusterSection(
                 System.nanoTime() / 1_000_000,
                 node.self().node().toString(),
                 node.settings().clusterName(),
+                features,
                 new Self(node.self().node().address(), lease.isValid(), health.localHealth(), health.isIsolated()),
                 node.readiness().faults(),
                 computeTotals(members, counters, JournalMetrics.of(node.system())),
@@ -105,7 +108,6 @@ record ClusterSection(
         return new Totals(
                 members.size(),
                 members.stream().filter(AdminViews.MemberRow::reachable).count(),
-                counters.entities(),
                 counters.deliveries().held(),
                 journal.writtenEvents() + journal.writtenStates(),
                 counters.failures()
@@ -122,6 +124,7 @@ record ClusterSection(
                 tickMillis,
                 run,
                 name,
+                features,
                 self,
                 faults,
                 totals,

@@ -14,8 +14,10 @@ import dev.muster.sharding.Workflow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -26,19 +28,26 @@ import java.util.stream.Collectors;
  * requests it.
  */
 public final class ConsoleRoutes {
-    private static final String JAVASCRIPT_TYPE = "text/javascript; charset=utf-8";
-    private static final Map<String, String> MEDIA_TYPE_BY_FILE = Map.ofEntries(
-            Map.entry("console.css", "text/css; charset=utf-8"),
-            Map.entry("elements.js", JAVASCRIPT_TYPE),
-            Map.entry("views.js", JAVASCRIPT_TYPE),
-            Map.entry("problems.js", JAVASCRIPT_TYPE),
-            Map.entry("subscriptions.js", JAVASCRIPT_TYPE),
-            Map.entry("entity-views.js", JAVASCRIPT_TYPE),
-            Map.entry("layout.js", JAVASCRIPT_TYPE),
-            Map.entry("graph.js", JAVASCRIPT_TYPE),
-            Map.entry("workflow.js", JAVASCRIPT_TYPE),
-            Map.entry("connection.js", JAVASCRIPT_TYPE),
-            Map.entry("icon.svg", "image/svg+xml"));
+    private static final Map<String, String> MEDIA_TYPE_BY_EXTENSION =
+            Map.of("js", "text/javascript; charset=utf-8", "css", "text/css; charset=utf-8", "svg", "image/svg+xml");
+    private static final List<String> FILES = List.of(
+            "console.css",
+            "picture.css",
+            "elements.js",
+            "tabs.js",
+            "picture.js",
+            "ring.js",
+            "trends.js",
+            "cluster.js",
+            "views.js",
+            "problems.js",
+            "subscriptions.js",
+            "entity-views.js",
+            "layout.js",
+            "graph.js",
+            "workflow.js",
+            "connection.js",
+            "icon.svg");
 
     /**
      * Pages from the same origin or from this machine may embed the console in a frame. That is safe because the
@@ -49,6 +58,7 @@ public final class ConsoleRoutes {
                     + "frame-ancestors 'self' http://127.0.0.1:* http://localhost:*";
 
     private final ConsoleSnapshotCache snapshotCache;
+    private final PictureCache pictureCache;
     private final AdminReports reports;
     private final Set<String> workflowTypes;
 
@@ -56,16 +66,40 @@ public final class ConsoleRoutes {
     public ConsoleRoutes(Node node, Sharding sharding, Crdts crdts, NodeLease lease, List<EntityType<?>> types) {
         int shards = node.settings().hosting().shards();
         ShardAllocationReader allocationReader = new ShardAllocationReader(node.system());
-        this.snapshotCache = new ConsoleSnapshotCache(Map.of(
-                "cluster", () -> ClusterSection.capture(node, lease, sharding.counters()),
-                "shards", () -> ShardsSection.capture(allocationReader, types, shards),
-                "entities", () -> EntitiesSection.capture(sharding, types),
-                "presence", () -> PresenceSection.capture(crdts)));
-        this.reports = new AdminReports(node, types);
+        List<EntityType<?>> applicationTypes =
+                types.stream().filter(ConsoleRoutes::isApplicationType).toList();
         this.workflowTypes = types.stream()
                 .filter(type -> Workflow.class.isAssignableFrom(type.type()))
                 .map(EntityType::name)
                 .collect(Collectors.toSet());
+        List<String> features = new ArrayList<>();
+        if (!workflowTypes.isEmpty()) {
+            features.add("workflows");
+        }
+        if (types.stream().anyMatch(type -> type.name().equals("muster-consumer"))) {
+            features.add("consumers");
+        }
+        this.snapshotCache = new ConsoleSnapshotCache(Map.of(
+                "cluster", () -> ClusterSection.capture(node, lease, sharding.counters(), features),
+                "shards", () -> ShardsSection.capture(allocationReader, applicationTypes, shards),
+                "entities", () -> EntitiesSection.capture(sharding, types),
+                "presence", () -> PresenceSection.capture(crdts)));
+        Map<String, Supplier<RingPicture>> rings = new TreeMap<>();
+        applicationTypes.forEach(type -> rings.put(
+                type.name(),
+                () -> RingPicture.of(
+                        type.name(),
+                        shards,
+                        allocationReader
+                                .readAllocations(List.of(type.name()))
+                                .getOrDefault(type.name(), new TreeMap<>()),
+                        sharding.shards(type.type()))));
+        this.pictureCache = new PictureCache(() -> MembershipPicture.capture(node, lease), rings);
+        this.reports = new AdminReports(node, types);
+    }
+
+    static boolean isApplicationType(EntityType<?> type) {
+        return !type.name().startsWith("muster-");
     }
 
     public void addTo(Routes routes) {
@@ -73,8 +107,14 @@ public final class ConsoleRoutes {
         routes.get("/console", request -> htmlResponse(readResource("index.html")));
         routes.get(
                 "/console/", request -> htmlResponse(readResource("index.html").replace("=\"console/", "=\"")));
-        MEDIA_TYPE_BY_FILE.forEach((name, type) ->
-                routes.get("/console/" + name, request -> WebResponse.of(200, type, readResource(name))));
+        for (String name : FILES) {
+            String type = Objects.requireNonNull(MEDIA_TYPE_BY_EXTENSION.get(name.substring(name.indexOf('.') + 1)));
+            routes.get("/console/" + name, request -> WebResponse.of(200, type, readResource(name)));
+        }
+        routes.get(
+                "/console/picture",
+                request -> WebResponse.json(
+                        pictureCache.current(request.query("type").orElse(""))));
         addDataRoutes(routes, "/console", () -> snapshotCache.current().redacted());
         addDataRoutes(
                 routes.withToken(),

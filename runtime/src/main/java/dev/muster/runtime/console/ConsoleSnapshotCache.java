@@ -62,7 +62,7 @@ final class ConsoleSnapshotCache {
      * Returns the CPU time of the current thread. Falls back to elapsed time on virtual threads and on JVMs that do not
      * measure CPU time.
      */
-    private static long threadCpuTimeNanos() {
+    static long threadCpuTimeNanos() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long nanos = threads.isCurrentThreadCpuTimeSupported() ? threads.getCurrentThreadCpuTime() : -1;
         return nanos < 0 ? System.nanoTime() : nanos;

@@ -12,14 +12,16 @@ import org.jspecify.annotations.Nullable;
  * The console section about the entities on this node.
  *
  * @param at when the data was captured, in epoch milliseconds
- * @param perSecond the total message rate of all entities
+ * @param entities the number of the application's entities in memory
+ * @param perSecond their total message rate
  * @param rates the {@value ShardsSection#MAX_TYPES} busiest entity types, sorted by name
  * @param hot the {@value #MAX_HOT} busiest entities
- * @param handOffs the {@value #MAX_HAND_OFFS} longest-running hand-offs
+ * @param handOffs the {@value #MAX_HAND_OFFS} longest-running hand-offs, including those of Muster's own types
  * @param handingOff the total number of hand-offs in progress
  */
 record EntitiesSection(
         long at,
+        long entities,
         double perSecond,
         List<AdminViews.TypeRow> rates,
         List<HotEntityRow> hot,
@@ -41,8 +43,11 @@ record EntitiesSection(
         List<AdminViews.ShardRow> handOffs = new ArrayList<>();
         for (EntityType<?> type : types) {
             AdminViews.TypeRow totals = AdminViews.typeTotals(sharding, type);
-            rates.add(totals);
-            if (totals.perSecond() >= MIN_HOT_PER_SECOND) {
+            boolean isShown = ConsoleRoutes.isApplicationType(type);
+            if (isShown) {
+                rates.add(totals);
+            }
+            if (isShown && totals.perSecond() >= MIN_HOT_PER_SECOND) {
                 sharding.hot(type.type()).stream()
                         .filter(entity -> entity.perSecond() - entity.uncertainty() >= MIN_HOT_PER_SECOND)
                         .limit(MAX_HOT)
@@ -57,6 +62,7 @@ record EntitiesSection(
         }
         return new EntitiesSection(
                 System.currentTimeMillis(),
+                rates.stream().mapToLong(AdminViews.TypeRow::entities).sum(),
                 rates.stream().mapToDouble(AdminViews.TypeRow::perSecond).sum(),
                 topN(rates, Comparator.comparingDouble(AdminViews.TypeRow::perSecond), ShardsSection.MAX_TYPES).stream()
                         .sorted(Comparator.comparing(AdminViews.TypeRow::type))
@@ -75,6 +81,6 @@ record EntitiesSection(
         List<HotEntityRow> withoutIds = hot.stream()
                 .map(entity -> new HotEntityRow(entity.type(), null, entity.perSecond()))
                 .toList();
-        return new EntitiesSection(at, perSecond, rates, withoutIds, handOffs, handingOff);
+        return new EntitiesSection(at, entities, perSecond, rates, withoutIds, handOffs, handingOff);
     }
 }

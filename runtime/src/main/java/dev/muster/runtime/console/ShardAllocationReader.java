@@ -5,6 +5,7 @@ import static scala.jdk.javaapi.CollectionConverters.asJava;
 import com.typesafe.config.Config;
 import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -33,31 +34,31 @@ final class ShardAllocationReader {
     private static final long MAX_WAIT_MILLIS = 200;
 
     private final ActorSystem<?> system;
-    private final Map<String, SortedMap<String, Integer>> shardCountsByType = new ConcurrentHashMap<>();
+    private final Map<String, SortedMap<String, List<Integer>>> allocationsByType = new ConcurrentHashMap<>();
 
     ShardAllocationReader(ActorSystem<?> system) {
         this.system = system;
     }
 
     /**
-     * Returns the number of shards that each member owns, by entity type and address. Waits at most
+     * Returns the shards that each member owns, by entity type and address. Waits at most
      * {@value #MAX_WAIT_MILLIS} ms, and uses the previous result for a type whose reply is late. A type is omitted if
      * it has no result yet, or if the application has configured Pekko's sharding with a role or another state store.
      */
-    Map<String, SortedMap<String, Integer>> readShardCounts(List<String> types) {
+    Map<String, SortedMap<String, List<Integer>>> readAllocations(List<String> types) {
         Config sharding = system.settings().config().getConfig("pekko.cluster.sharding");
         if (sharding.getString("role").isEmpty()
                 && sharding.getString("state-store-mode").equals("ddata")) {
             CompletableFuture<@Nullable Void> replies = CompletableFuture.allOf(types.stream()
                             .map(type -> readCoordinatorState(type)
-                                    .thenAccept(reply -> shardCountsByType.put(type, countShardsByOwner(reply))))
+                                    .thenAccept(reply -> allocationsByType.put(type, groupShardsByOwner(reply))))
                             .toArray(CompletableFuture<?>[]::new))
                     .exceptionally(failure -> null);
             NodeThreads.of(system)
                     .completeOnTimeout(replies, null, Duration.ofMillis(MAX_WAIT_MILLIS))
                     .join();
         }
-        return shardCountsByType;
+        return allocationsByType;
     }
 
     private CompletableFuture<Object> readCoordinatorState(String type) {
@@ -66,16 +67,18 @@ final class ShardAllocationReader {
                 .toCompletableFuture();
     }
 
-    private SortedMap<String, Integer> countShardsByOwner(Object reply) {
+    private SortedMap<String, List<Integer>> groupShardsByOwner(Object reply) {
         if (reply instanceof Replicator.NotFound<?>) {
             return Collections.emptySortedMap();
         }
         LWWRegister<?> register = (LWWRegister<?>) ((Replicator.GetSuccess<?>) reply).dataValue();
-        SortedMap<String, Integer> counts = new TreeMap<>();
+        SortedMap<String, List<Integer>> shardsByOwner = new TreeMap<>();
         asJava(((ShardCoordinator$Internal$State) register.getValue()).regions())
-                .forEach((region, shards) ->
-                        counts.merge(formatAddress(region.path().address()), shards.size(), Integer::sum));
-        return counts;
+                .forEach((region, shards) -> asJava(shards)
+                        .forEach(shard -> shardsByOwner
+                                .computeIfAbsent(formatAddress(region.path().address()), first -> new ArrayList<>())
+                                .add(Integer.valueOf(shard))));
+        return shardsByOwner;
     }
 
     private String formatAddress(Address regionAddress) {

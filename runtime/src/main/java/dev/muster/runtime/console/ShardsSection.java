@@ -34,18 +34,18 @@ record ShardsSection(long at, int shards, List<TypeOwnership> types, int unliste
     static ShardsSection capture(ShardAllocationReader allocationReader, List<EntityType<?>> types, int shards) {
         List<String> names =
                 types.stream().map(EntityType::name).sorted().limit(MAX_TYPES).toList();
-        Map<String, SortedMap<String, Integer>> shardCountsByType = allocationReader.readShardCounts(names);
+        Map<String, SortedMap<String, List<Integer>>> allocations = allocationReader.readAllocations(names);
         List<TypeOwnership> listed = names.stream()
-                .map(name -> Optional.ofNullable(shardCountsByType.get(name))
+                .map(name -> Optional.ofNullable(allocations.get(name))
                         .map(shardsByOwner -> summarizeType(name, shardsByOwner))
                         .orElseGet(() -> new TypeOwnership(name, false, List.of(), 0, 0)))
                 .toList();
         return new ShardsSection(System.currentTimeMillis(), shards, listed, types.size() - names.size());
     }
 
-    static TypeOwnership summarizeType(String name, SortedMap<String, Integer> shardsByOwner) {
+    static TypeOwnership summarizeType(String name, SortedMap<String, List<Integer>> shardsByOwner) {
         List<Owner> all = shardsByOwner.entrySet().stream()
-                .map(entry -> new Owner(entry.getKey(), entry.getValue()))
+                .map(entry -> new Owner(entry.getKey(), entry.getValue().size()))
                 .filter(owner -> owner.shards() > 0)
                 .sorted(Comparator.comparingInt(Owner::shards).reversed())
                 .toList();

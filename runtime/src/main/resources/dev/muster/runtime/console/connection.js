@@ -37,6 +37,7 @@ function reconnect() {
     watchEntityViews(subscription.signal);
   }
   watchWorkflow();
+  watchPicture();
 }
 
 /** Passes a document to `show` at an interval, or the failure to `showFailure`, until `signal` is aborted. */
@@ -121,7 +122,7 @@ async function request(name, signal, read, timeoutMillis = IDLE_TIMEOUT_MILLIS) 
   signal.addEventListener("abort", abort);
   resetTimeout();
   try {
-    const response = await fetch(new URL(token ? `full/${name}` : name, BASE), {
+    const response = await fetch(new URL(token && !name.startsWith("picture") ? `full/${name}` : name, BASE), {
       headers: token ? { Authorization: `Bearer ${token}` } : {},
       cache: "no-store",
       signal: controller.signal,
@@ -200,4 +201,5 @@ element("unlock").addEventListener("submit", (event) => {
 });
 
 document.addEventListener("visibilitychange", reconnect);
+showTabs();
 reconnect();

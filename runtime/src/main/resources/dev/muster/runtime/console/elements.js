@@ -12,16 +12,36 @@ function createElement(name, className, ...children) {
 
 function createSvg(name, attributes, ...children) {
   const created = document.createElementNS("http://www.w3.org/2000/svg", name);
-  Object.entries(attributes).forEach(([key, value]) => created.setAttribute(key, value));
+  setAttributes(created, attributes);
   created.append(...children);
   return created;
 }
 
-/** Skips unchanged text, so that the selection is preserved and screen readers do not announce it again. */
-function setText(id, text) {
-  if (element(id).textContent !== text) {
-    element(id).textContent = text;
+function setAttributes(target, attributes) {
+  Object.entries(attributes).forEach(([key, value]) => target.getAttribute(key) !== `${value}` && target.setAttribute(key, value));
+}
+
+/** Sets the text of an element or an id. Skips unchanged text, which keeps the selection and is not announced again. */
+function setText(target, text) {
+  const found = typeof target === "string" ? element(target) : target;
+  if (found.textContent !== text) {
+    found.textContent = text;
   }
+}
+
+/** Keeps one child for each value. A child lasts as long as its key, and so keeps its focus and its animations. */
+function updateKeyed(parent, values, keyOf, create, update) {
+  const keys = new Set(values.map(keyOf));
+  [...parent.children].filter((child) => !keys.has(child.dataset.key)).forEach((child) => child.remove());
+  const existing = new Map([...parent.children].map((child) => [child.dataset.key, child]));
+  values.forEach((value, index) => {
+    const child = existing.get(keyOf(value)) ?? create(value);
+    setAttributes(child, { "data-key": keyOf(value) });
+    update(child, value);
+    if (parent.children[index] !== child) {
+      parent.insertBefore(child, parent.children[index] ?? null);
+    }
+  });
 }
 
 /** Makes `rows` the children of an element; existing children that are equal to a row are reused. */
@@ -80,10 +100,15 @@ function tableRow(heading, figures) {
   return createElement("tr", "", name, ...figures.map((figure) => createElement("td", "", figure)));
 }
 
+function withTone(color, target) {
+  target.style.setProperty("--tone", color);
+  return target;
+}
+
 /** Creates a horizontal bar with one segment per part, whose width is proportional to the part's `size`. */
 function stackedBar(parts) {
   const created = createElement("div", "bar", ...parts.map((part) => {
-    const piece = createElement("span", part.tone);
+    const piece = withTone(part.color, createElement("span", ""));
     piece.style.flexGrow = part.size;
     return piece;
   }));

@@ -7,7 +7,8 @@ function watchEntityViews(signal) {
 }
 
 function showEntityViews({ total, views, missing }) {
-  element("views-panel").hidden = !total && !missing.length;
+  revealPanel("views", total);
+  countProblems("views", views.filter((view) => view.problems.length).length);
   setText("views-total", `${formatNumber(total)} in the cluster`);
   setChildren("views", views.map(toViewRow));
   setChildren("views-problems", views.filter((view) => view.problems.length).map(toViewProblemRow));

@@ -23,6 +23,8 @@ function hideProblems() {
 }
 
 function showProblems(name, { total, problems, missing }) {
+  revealPanel(name, total);
+  countProblems(name, total);
   setText(`${name}-total`, total ? `${formatNumber(total)} in the cluster` : "in the cluster");
   element(`${name}-total`).className = total ? "bad" : "";
   setChildren(name, problems.map(toProblemRow));
@@ -40,12 +42,12 @@ function showProblemNote(name, tone, text) {
 }
 
 function toProblemRow({ subject, since, details }) {
-  const parts = [details?.activity, `since ${formatMoment(since)}`];
+  const activity = details?.activity ? [createElement("bdi", "", details.activity), " · "] : [];
   return createElement(
     "li",
     "",
     createElement("span", "", `${subject} `, details ? toEntityId(subject, details) : createElement("small", "", "details hidden")),
-    createElement("small", "", parts.filter(Boolean).join(" · ")),
+    createElement("small", "", ...activity, `since ${formatMoment(since)}`),
     ...(details?.reason ? [createElement("span", "reason", details.reason)] : []),
   );
 }

@@ -19,6 +19,7 @@ function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing })
     ["Failed polls", formatNumber(failedPolls)],
   ];
   const toFact = ([label, value]) => createElement("div", "", createElement("dt", "", label), createElement("dd", "", value));
+  revealPanel("subscriptions", sum(subscribers) || sum(gaps) || failedPolls);
   setText("subscriptions-total", `${formatCount(sum(subscribers), "subscriber")} in the cluster`);
   setChildren("subscriptions-facts", facts.map(toFact));
   setChildren("subscriptions", sources.map(toSourceRow));

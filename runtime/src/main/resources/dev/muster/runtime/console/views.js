@@ -2,7 +2,7 @@
 "use strict";
 
 const TREND_POINTS = 60;
-const OWNER_TONES = 6;
+const PANEL_BY_FEATURE = { workflows: "stuck-workflows", consumers: "stalled-consumers" };
 const STALE_MILLIS = 5000;
 
 let lastState = null;
@@ -17,10 +17,11 @@ function showState(state) {
     reloadWorkflowTypes();
   }
   lastState = state;
+  state.cluster.features?.forEach((feature) => revealPanel(PANEL_BY_FEATURE[feature], true));
   showNode(state.cluster);
   showFigures(state, before);
-  showMembers(state.cluster);
   showShards(state.shards, state.cluster);
+  showMembers(state.cluster);
   showEntities(state.entities, state.cluster);
   showBudget(state.cluster.overload);
   showHandOffs(state.entities, state.cluster);
@@ -56,7 +57,7 @@ function showFigures({ cluster, entities }, before) {
   const totals = cluster.totals;
   setText("reachable", `${formatNumber(totals.reachable)} of ${formatNumber(totals.members)}`);
   element("reachable").classList.toggle("bad", totals.reachable < totals.members);
-  setText("entities", formatNumber(totals.entities));
+  setText("entities", formatNumber(entities.entities ?? totals.entities));
   if (!before) {
     trends = { messages: [], writes: [], errors: [] };
     setText("messages", formatNumber(entities.perSecond));
@@ -87,7 +88,7 @@ function showMembers({ members, self, totals }) {
       return createElement(
         "li",
         tone,
-        createElement("span", "dot", member.address),
+        createElement("span", "dot", styleOf(member.address).name),
         createElement("span", "state", label),
         createElement("small", "", details.join(" · ")),
       );
@@ -132,9 +133,8 @@ function describeLink(member) {
 }
 
 function showShards(part, cluster) {
-  const addresses = cluster.members.map((member) => member.address);
-  const toneOf = (address, index) =>
-    `owner-${addresses.length <= OWNER_TONES && addresses.includes(address) ? addresses.indexOf(address) : index}`;
+  numberMembers(cluster.members.map((member) => member.address));
+  showRingTypes(part.types.map((type) => type.name));
   setText("shards-age", scopeWithAge(part, cluster, "in the cluster"));
   setText("shards-more", part.unlisted ? `and ${formatCount(part.unlisted, "more type")}` : "");
   setChildren(
@@ -142,16 +142,12 @@ function showShards(part, cluster) {
     part.types.map((type) => {
       const placed = type.owners.reduce((sum, owner) => sum + owner.shards, type.otherShards);
       const shares = [
-        ...type.owners.map((owner, index) => ({
-          tone: toneOf(owner.address, index),
-          size: owner.shards,
-          name: owner.address,
-        })),
-        { tone: "others", size: type.otherShards, name: formatCount(type.otherOwners, "other member") },
-        { tone: "unknown", size: part.shards - placed, name: type.known ? "not in use yet" : "owner unknown" },
+        ...type.owners.map((owner) => ({ color: styleOf(owner.address).color, size: owner.shards, name: owner.address })),
+        { color: "var(--soft)", size: type.otherShards, name: formatCount(type.otherOwners, "other member") },
+        { color: "var(--line)", size: part.shards - placed, name: type.known ? "not in use yet" : "owner unknown" },
       ].filter((share) => share.size > 0);
       const legend = shares.map((share) =>
-        createElement("span", `dot ${share.tone}`, `${share.name} `, createElement("b", "", formatNumber(share.size))),
+        withTone(share.color, createElement("span", "dot", `${share.name} `, createElement("b", "", formatNumber(share.size)))),
       );
       return createElement(
         "li",
@@ -224,6 +220,7 @@ function showBudget(overload) {
 
 function showHandOffs(part, cluster) {
   const held = cluster.totals.held;
+  countProblems("hand-offs", part.handOffs.filter((shard) => shard.handingOffMillis > STALE_MILLIS).length);
   setText(
     "held",
     held ? `${formatCount(held, "message")} waiting for an owner` : scopeWithAge(part, cluster, "from this node"),
@@ -251,6 +248,7 @@ function showHandOffs(part, cluster) {
 }
 
 function showPresence(part, cluster) {
+  revealPanel("presence", part.sessions);
   setText("presence-age", scopeWithAge(part, cluster, "in the cluster"));
   setText(
     "present",

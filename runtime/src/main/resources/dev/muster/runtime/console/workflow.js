@@ -162,6 +162,7 @@ function createWorkflowLink(type, id) {
   Object.assign(link.dataset, { type, id });
   link.addEventListener("click", () => {
     selectWorkflow(type, id);
+    openTab("workflows");
     element("workflow-title").focus({ preventScroll: true });
     element("workflow-title").scrollIntoView();
   });

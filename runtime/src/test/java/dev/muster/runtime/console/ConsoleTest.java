@@ -12,6 +12,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.ShardView;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -82,7 +83,7 @@ class ConsoleTest {
                     .results()
                     .map(link -> link.group(1))
                     .toList();
-            assertThat(links).hasSize(12).noneMatch(link -> link.startsWith("/") || link.contains(":"));
+            assertThat(links).hasSize(18).noneMatch(link -> link.startsWith("/") || link.contains(":"));
             for (String link : links) {
                 HttpResponse<String> file = get(page.resolve(link), "");
                 assertThat(file.statusCode()).as(link).isEqualTo(200);
@@ -93,6 +94,43 @@ class ConsoleTest {
             assertThat(whole.replace("http://www.w3.org/2000/svg", ""))
                     .doesNotContain("://", "@import", "url(", "innerHTML", "outerHTML", "insertAdjacentHTML");
         }
+    }
+
+    @Test
+    void the_picture_has_the_probes_the_lease_and_the_owner_of_every_shard() throws Exception {
+        Node first = start();
+        Node second = start(address(first));
+        knockInEachShard(first);
+
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            JsonNode picture = json(first, "/console/picture?type=Door");
+            assertThat(picture.at("/membership/probes").findValuesAsText("kind"))
+                    .contains("ping", "ack");
+            assertThat(picture.at("/membership/probes").findValuesAsText("peer"))
+                    .containsOnly(address(second));
+            assertThat(picture.at("/membership/leaseMillis").asLong()).isBetween(1L, 3000L);
+            assertThat(picture.at("/membership/threshold").asDouble()).isPositive();
+            for (ShardView shard : first.shards(Door.class)) {
+                int owner = picture.at("/ring/ownerOfShard/" + shard.number()).asInt();
+                assertThat(picture.at("/ring/owners/" + owner).asText())
+                        .isEqualTo(address(shard.epoch() != 0 ? first : second));
+                assertThat(picture.at("/ring/entities/" + shard.number()).asInt())
+                        .isEqualTo(shard.entities());
+            }
+        });
+    }
+
+    @Test
+    void internal_entity_types_and_unused_features_are_left_out() throws Exception {
+        Node node = start();
+
+        JsonNode state = state(node);
+
+        assertThat(state.at("/shards/types").findValuesAsText("name")).containsExactly("Door");
+        assertThat(state.at("/entities/rates").findValuesAsText("type")).containsExactly("Door");
+        assertThat(state.at("/cluster/features").toString()).isEqualTo("[]");
+        assertThat(json(node, "/console/picture?type=muster-topic").get("ring").isNull())
+                .isTrue();
     }
 
     @Test
@@ -280,8 +318,12 @@ class ConsoleTest {
     }
 
     private JsonNode state(Node node) throws Exception {
+        return json(node, "/console/state");
+    }
+
+    private JsonNode json(Node node, String path) throws Exception {
         return new ObjectMapper()
-                .readTree(get(node.webAddress().resolve("/console/state"), "").body());
+                .readTree(get(node.webAddress().resolve(path), "").body());
     }
 
     private HttpResponse<String> get(URI address, String token) throws Exception {

@@ -6,6 +6,7 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.timeline.Event;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -40,8 +41,8 @@ class PartsTest {
 
     @Test
     void lists_the_largest_shard_owners_and_sums_up_the_others() {
-        SortedMap<String, Integer> owners = new TreeMap<>();
-        IntStream.range(0, 10).forEach(number -> owners.put("n" + number, number));
+        SortedMap<String, List<Integer>> owners = new TreeMap<>();
+        IntStream.range(0, 10).forEach(number -> owners.put("n" + number, Collections.nCopies(number, 0)));
 
         ShardsSection.TypeOwnership typeOwnership = ShardsSection.summarizeType("Cart", owners);
 

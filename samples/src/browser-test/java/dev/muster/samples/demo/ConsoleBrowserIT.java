@@ -1,5 +1,8 @@
 package dev.muster.samples.demo;
 
+import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import com.microsoft.playwright.Route;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -98,7 +101,7 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#timeline")).containsText(EVENT);
         assertThat(page.locator("main :is(img, script, iframe), #topics b")).hasCount(0);
         page.waitForCondition(() -> proxy.asked().contains("/console/full/events"));
-        assertThat(proxy.asked()).noneMatch(target -> target.contains(TOKEN) || target.contains("?"));
+        assertThat(proxy.asked()).noneMatch(target -> target.contains(TOKEN) || target.matches(".*\\?(?!type=(Counter)?$).*"));
         assertThat(page.url()).isEqualTo(proxy.address("/console").toString());
 
         page.getByText("Hide user data").click();
@@ -183,7 +186,9 @@ class ConsoleBrowserIT {
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
 
         page.keyboard().press("Tab");
-        assertThat(page.locator("#timeline")).isFocused();
+        page.keyboard().press("ArrowRight");
+        assertThat(page.locator("#hot")).isVisible();
+        assertThat(page.locator("#members")).isHidden();
         page.keyboard().press("Tab");
         page.keyboard().type(TOKEN + "\n");
 
@@ -197,6 +202,43 @@ class ConsoleBrowserIT {
                 .setPath(Path.of("target", "console-phone.png"))
                 .setFullPage(true));
         assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void only_the_panels_of_features_in_use_are_shown() {
+        Page page = CHROMIUM.open(proxy.address("/console#live"));
+
+        assertThat(page.locator("#presence-panel")).isVisible();
+        assertThat(page.locator("#tabs :visible[role=tab]")).hasText(new String[] {"Cluster", "Entities", "Live"});
+        assertThat(page.locator("#ring-type option")).hasText(new String[] {"Counter"});
+        assertThat(proxy.asked()).noneMatch(target -> target.contains("picture?"));
+    }
+
+    @Test
+    void fifty_members_do_not_overlap_in_the_picture() {
+        Page page = CHROMIUM.open(proxy.address("/console#entities"));
+        assertThat(page.locator("#connection")).containsText("Live");
+        String members = IntStream.range(0, 50)
+                .mapToObj(number -> String.format(
+                        "{'address':'shop-%d.shop:7355','uid':'%d','status':'up','reachable':true,'self':%b,'roles':[],"
+                                + "'liveness':'%s','link':'up','suspicion':%d,'roundTripMillis':1}",
+                        number, number, number == 0, number > 44 ? "unreachable" : "alive", number > 44 ? 9 : 0))
+                .collect(Collectors.joining(","));
+        String picture = "{'membership':{'run':'a','address':'shop-0.shop:7355','leaseMillis':2000,'threshold':2,"
+                + "'probes':[],'members':[" + members + "]},'ring':{'owners':"
+                + IntStream.range(0, 50).mapToObj(number -> "'shop-" + number + ".shop:7355'").toList()
+                + ",'ownerOfShard':" + IntStream.range(0, 256).mapToObj(shard -> shard * 37 % 50).toList()
+                + ",'entities':" + IntStream.range(0, 256).mapToObj(shard -> shard % 50 == 0 ? 900 : 0).toList() + "}}";
+        page.route("**/picture?*", route -> route.fulfill(new Route.FulfillOptions().setBody(picture.replace('\'', '"'))));
+
+        page.locator("[role=tab][value=cluster]").click();
+
+        assertThat(page.locator(".picture .node")).hasCount(50);
+        assertThat(page.locator(".owners li")).hasCount(50);
+        page.waitForFunction("""
+                () => [...document.querySelectorAll(".picture .body")].map((body) => body.getBoundingClientRect())
+                    .every((a, _, all) => a.width > 10 && all.every((b) => a === b || Math.hypot(a.x - b.x, a.y - b.y) >= a.width))""");
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "console-fifty.png")));
     }
 
     private static Flow.Subscription subscribe(Flow.Publisher<?> publisher) {

@@ -188,13 +188,15 @@ class ConsoleWorkflowsBrowserIT {
         assertThat(page.locator("#overdue-messages")).containsText("secret-reminder");
         assertThat(page.locator("#overdue-messages")).containsText("secret-receiver");
         assertThat(page.locator("main :is(img, script)")).hasCount(0);
-        screenshot(page.locator(".problems"), "problems");
+        assertThat(page.locator("#tabs [value=workflows] b")).hasText("" + STUCK_COUNT);
+        page.locator("#tabs [value=delivery]").click();
+        screenshot(page.locator("main"), "problems");
         assertThat(CHROMIUM.complaints()).isEmpty();
     }
 
     @Test
     void the_views_of_another_member_are_listed_and_a_problem_leads_to_its_command() throws Exception {
-        Page page = CHROMIUM.open(proxy.address("/console"));
+        Page page = CHROMIUM.open(proxy.address("/console#delivery"));
 
         assertThat(page.locator("#views-problems")).containsText("armed-alarms has 1 failed entity");
         assertThat(page.locator("#views-problems code")).hasText("muster ctl views failures armed-alarms");
@@ -204,7 +206,7 @@ class ConsoleWorkflowsBrowserIT {
                 .containsText(other.self().node().address());
         assertThat(get("/console/views", "").body()).doesNotContain("secret");
         assertThat(get("/console/full/views", "").statusCode()).isEqualTo(401);
-        screenshot(page.locator(".problems"), "views");
+        screenshot(page.locator("#views-panel"), "views");
 
         page.setViewportSize(320, 640);
 
@@ -308,7 +310,7 @@ class ConsoleWorkflowsBrowserIT {
     }
 
     private static Page openUnlocked() {
-        Page page = CHROMIUM.open(proxy.address("/console"));
+        Page page = CHROMIUM.open(proxy.address("/console#workflows"));
         unlock(page);
         return page;
     }

@@ -2,173 +2,221 @@ package dev.muster.samples.demo;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.assertions.LocatorAssertions;
+import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
-import java.nio.file.Files;
+import com.microsoft.playwright.options.ReducedMotion;
+import java.net.URI;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the demo page end to end with Debian's chromium, three node processes, and a kill. */
+/** Presses each control of the demo page in Chromium, and compares what the page shows with the node processes. */
 @Tag("slow")
 class DemoBrowserIT {
-    private static final double SOON_MILLIS = 60_000;
-    private static final double FAILOVER_MILLIS = 120_000;
-    private static final long REBALANCED_NANOS = 12_000_000_000L;
-    private static final long PATIENCE_NANOS = 180_000_000_000L;
-
-    private static DemoCluster cluster;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     @RegisterExtension
     static final Chromium CHROMIUM = new Chromium();
 
-    @BeforeAll
-    static void start(@TempDir Path folder) throws Exception {
-        cluster = new DemoCluster(folder, DemoNetwork.plainLoopback("the test does not partition"), DemoStore.FILE);
-        cluster.startInitialNodes();
+    private RunningDemo demo;
+    private Page page;
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws Exception {
+        demo = new RunningDemo(folder);
+        page = CHROMIUM.open(demo.page());
+        awaitBalancedRing("n1", "n2", "n3");
     }
 
-    @AfterAll
-    static void end() throws InterruptedException {
-        for (DemoNodeProcess node : cluster.liveNodes()) {
-            node.kill();
-        }
-        cluster.close();
-    }
-
-    @Test
-    void two_tabs_on_two_nodes_see_each_other_and_the_count_goes_on_when_the_owner_is_killed() throws Exception {
-        DemoNodeProcess owner = awaitOwner();
-        DemoNodeProcess other = cluster.liveNodes().stream()
-                .filter(node -> node != owner)
-                .findFirst()
-                .orElseThrow();
-        long visits = visits();
-        Page first = open(owner);
-        Page second = open(other);
-
-        assertThat(first.locator("#present li")).hasCount(2, within(SOON_MILLIS));
-        first.getByText("Add a visit").click();
-        second.getByText("Add a visit").click();
-        first.getByText("Add a click").click();
-        second.getByText("Add a click").click();
-        for (Page page : List.of(first, second)) {
-            assertThat(page.locator("#visits")).hasText("" + (visits + 2), textWithin(SOON_MILLIS));
-            assertThat(page.locator("#clicks")).hasText("2", textWithin(SOON_MILLIS));
-            assertThat(page.locator("#visits-foot")).hasText("Lives on " + owner.name(), textWithin(SOON_MILLIS));
-            assertThat(page.locator("#nodes li.up")).hasCount(3, within(SOON_MILLIS));
-        }
-        Locator console = first.frameLocator("#console").locator("#node");
-        assertThat(console).containsText(owner.startupFuture().join().cluster());
-        screenshots(second);
-
-        owner.kill();
-
-        assertThat(first.locator("#served-text")).not().hasText("Served by " + owner.name(), textWithin(SOON_MILLIS));
-        assertThat(first.locator("#served[data-state=live]")).hasCount(1, within(SOON_MILLIS));
-        assertThat(console).not().containsText(owner.startupFuture().join().cluster());
-        assertThat(first.frameLocator("#console").locator("#connection")).containsText("Live");
-        assertThat(second.locator("#nodes li")).hasCount(2, within(FAILOVER_MILLIS));
-        assertThat(second.locator("#visits-foot[data-state=settled]")).hasCount(1, within(FAILOVER_MILLIS));
-        first.getByText("Add a visit").click();
-        for (Page page : List.of(first, second)) {
-            assertThat(page.locator("#visits")).hasText("" + (visits + 3), textWithin(FAILOVER_MILLIS));
-            assertThat(page.locator("#clicks")).hasText("2", textWithin(SOON_MILLIS));
-            assertThat(page.locator("#present li")).hasCount(2, within(SOON_MILLIS));
-        }
-        assertThat(CHROMIUM.complaints())
-                .as("what the browser's console complained about")
-                .isEmpty();
+    @AfterEach
+    void end() {
+        demo.close();
     }
 
     @Test
-    void the_page_works_at_320_pixels_and_by_keyboard_alone() throws Exception {
-        long visits = visits();
-        Page page = open(cluster.liveNodes().get(0));
+    void the_ring_follows_a_kill_a_join_and_a_stop() throws Exception {
+        Page second = CHROMIUM.open(demo.process("n2").addresses().orElseThrow().page());
+        assertThat(page.locator("#present li")).hasCount(2);
+        assertThat(second.locator("#controls")).isHidden();
+        assertThat(page.locator("#ring-note")).containsText(BackgroundLoad.ENTITIES + 1 + " entities");
+        page.waitForCondition(() -> page.locator(".probe.ack").count() > 0);
+        press("Add a visit");
+        assertThat(second.locator("#visits")).hasText("1");
+        screenshot("start");
+        List<String> before = ownersAccordingTo("n2");
+
+        press("Kill n1");
+
+        assertThat(status("n1")).hasText("killed");
+        assertThat(demo.process("n1").isAlive()).isFalse();
+        assertThat(page.locator("#decision")).containsText("removed n1, whose process had exited");
+        awaitBalancedRing("n2", "n3");
+        assertThat(page.locator(".ring .figure")).hasText("" + Collections.frequency(before, "n1"));
+        assertThat(countChanges(before, ownersAccordingTo("n2"))).isEqualTo(Collections.frequency(before, "n1"));
+        assertThat(page.locator("#present li")).hasCount(2);
+        assertThat(page.locator("#visits-foot")).hasText(Pattern.compile("Lives on n[23]"));
+        press("Add a visit");
+        assertThat(page.locator("#visits")).hasText("2");
+        screenshot("killed");
+        second.close();
+        before = ownersAccordingTo("n2");
+
+        press("Add a node");
+
+        awaitBalancedRing("n1", "n2", "n3");
+        assertThat(page.locator(".ring .figure")).hasText("" + countChanges(before, ownersAccordingTo("n2")));
+
+        press("Stop n2");
+
+        assertThat(status("n2")).hasText("stopped");
+        assertThat(demo.process("n2").isAlive()).isFalse();
+        awaitBalancedRing("n1", "n3");
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void the_copies_diverge_in_a_partition_and_merge_when_it_heals() throws Exception {
+        press("Cut off n3");
+        assertThat(page.locator(".picture .cut path")).hasCount(1);
+        for (String write : List.of("+1 on n1", "+1 on n3", "+1 on n3", "apple on n1", "plum on n3", "snow on n3")) {
+            press(write);
+        }
+
+        assertThat(page.locator("#replicas .count")).hasText(new String[] {"1", "1", "2"});
+        assertThat(List.of(stateOf("n2").clicks(), stateOf("n3").clicks())).containsExactly(1L, 2L);
+        assertThat(page.locator("#merge")).containsText("The copies differ");
+        assertThat(page.locator("#sides .bad")).containsText("n3");
+        assertThat(pictureOf("n3").at("/membership/leaseMillis").asLong(-1)).isZero();
+        assertThat(page.locator("#sides .good")).containsText("n1 and n2");
+        screenshot("cut");
+
+        press("Heal");
+
+        assertThat(page.locator("#merge")).hasText("Merged with nothing lost: 0 before the cut + 1 on n1 + 2 on n3 = 3.");
+        awaitBalancedRing("n1", "n2", "n3");
+        assertThat(page.locator("#replicas [data-key=n1] [aria-pressed=true]")).hasText(new String[] {"apple", "plum", "snow"});
+        for (String name : List.of("n1", "n2", "n3")) {
+            DemoState state = stateOf(name);
+            assertThat(List.of(state.clicks(), state.fruit(), state.weather())).containsExactly(3L, List.of("apple", "plum"), "snow");
+        }
+        screenshot("merged");
+        assertThat(CHROMIUM.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_paused_node_is_removed_and_returns_on_a_dark_phone_without_motion_or_a_mouse() throws Exception {
+        Object light = page.evaluate("getComputedStyle(document.body).backgroundColor");
         page.setViewportSize(320, 640);
-
-        Locator button = page.getByText("Add a visit");
-        for (int i = 0; i < 5 && !(boolean) button.evaluate("one => one === document.activeElement"); i++) {
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK).setReducedMotion(ReducedMotion.REDUCE));
+        for (int tabs = 0; tabs < 30 && !(boolean) button("Pause n2").evaluate("one => one === document.activeElement"); tabs++) {
             page.keyboard().press("Tab");
         }
+
         page.keyboard().press("Enter");
 
-        assertThat(page.locator("#visits")).hasText("" + (visits + 1), textWithin(SOON_MILLIS));
-        Object overflow = page.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth");
-        assertThat(overflow).isEqualTo(0);
-        assertThat(page.locator("#status")).hasText(Pattern.compile("\\w+"), textWithin(SOON_MILLIS));
-        page.screenshot(new Page.ScreenshotOptions()
-                .setPath(Path.of("target", "demo-phone.png"))
-                .setFullPage(true));
-        assertThat(CHROMIUM.complaints())
-                .as("what the browser's console complained about")
-                .isEmpty();
+        assertThat(page.locator("#nodes [data-key=n2] .trend").first()).hasClass(Pattern.compile("doubt|bad"));
+        assertThat(demo.process("n2").state()).isEqualTo(DemoNodeProcess.State.PAUSED);
+        assertThat(status("n2")).hasText("paused, removed");
+        assertThat(page.locator("#decision")).containsText("removed n2, whose lease had run out");
+        assertThat(page.locator("#probes")).containsText("acks");
+        assertThat(page.evaluate("document.getAnimations().length")).isEqualTo(0);
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
+        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor")).isNotEqualTo(light);
+        assertThat(button("Resume n2")).isFocused();
+        screenshot("paused-phone");
+        long pausedPid = demo.process("n2").pid();
+
+        page.keyboard().press("Enter");
+
+        awaitBalancedRing("n1", "n2", "n3");
+        assertThat(demo.process("n2").pid()).isNotEqualTo(pausedPid);
+        assertThat(CHROMIUM.complaints()).isEmpty();
     }
 
-    private static long visits() throws InterruptedException {
-        return cluster.client(cluster.liveNodes().get(0)).fetchVisits().orElseThrow();
+    @Test
+    void the_tour_plays_to_its_end() throws Exception {
+        press("Play the tour");
+
+        assertThat(page.locator("#narration")).containsText("Merged: every click counts");
+        assertThat(stateOf("n2").clicks()).isEqualTo(5);
+        assertThat(page.locator("#narration")).containsText("Now it is your turn");
+        assertThat(button("Play the tour")).isVisible();
+        assertThat(page.locator("#failure")).isEmpty();
+        assertThat(CHROMIUM.complaints()).isEmpty();
     }
 
-    /**
-     * Returns the owner of visits once it has been stable for longer than the interval between two rebalances.
-     */
-    private DemoNodeProcess awaitOwner() throws InterruptedException {
-        Optional<DemoNodeProcess> owner = Optional.empty();
-        long sinceNanos = System.nanoTime();
-        long deadlineNanos = sinceNanos + PATIENCE_NANOS;
-        while (System.nanoTime() - deadlineNanos < 0) {
-            // The request blocks until it is answered, so this is not a busy loop.
-            cluster.client(cluster.liveNodes().get(0)).fetchVisits();
-            Optional<DemoNodeProcess> now = cluster.findVisitsOwner();
-            if (!now.equals(owner)) {
-                owner = now;
-                sinceNanos = System.nanoTime();
-            } else if (owner.isPresent() && System.nanoTime() - sinceNanos > REBALANCED_NANOS) {
-                return owner.get();
+    /** Waits until these nodes are up and share the ring equally, and the page shows what the first of them reports. */
+    private void awaitBalancedRing(String... names) {
+        for (String name : names) {
+            assertThat(status(name)).hasText("up");
+        }
+        await().pollInSameThread().atMost(PATIENCE).untilAsserted(() -> {
+            List<String> owners = ownersAccordingTo(names[0]);
+            List<String> shares = new ArrayList<>();
+            for (String name : names) {
+                assertThat(Collections.frequency(owners, name)).isGreaterThanOrEqualTo(owners.size() / names.length);
+                shares.add(name + " " + Collections.frequency(owners, name));
             }
+            assertThat(page.locator(".owners li").allTextContents()).isEqualTo(shares);
+        });
+    }
+
+    private List<String> ownersAccordingTo(String name) throws Exception {
+        JsonNode ring = pictureOf(name).get("ring");
+        List<String> owners = new ArrayList<>();
+        for (JsonNode owner : ring.get("ownerOfShard")) {
+            String address = ring.at("/owners/" + owner.asInt()).asText();
+            owners.add(demo.cluster.allNodes().stream()
+                    .filter(node -> node.addresses().filter(up -> up.cluster().equals(address)).isPresent())
+                    .map(DemoNodeProcess::name)
+                    .findFirst()
+                    .orElse(""));
         }
-        throw new AssertionError("visits has no lasting owner, but " + owner.map(DemoNodeProcess::name));
+        return owners;
     }
 
-    private Page open(DemoNodeProcess node) {
-        Page page = CHROMIUM.open(node.startupFuture().join().page());
-        assertThat(page.locator("#served-text")).hasText("Served by " + node.name(), textWithin(SOON_MILLIS));
-        return page;
+    private static long countChanges(List<String> before, List<String> after) {
+        return IntStream.range(0, before.size()).filter(shard -> !before.get(shard).equals(after.get(shard))).count();
     }
 
-    private static void screenshots(Page page) throws Exception {
-        Path picture = Path.of("target", "demo.png");
-        page.screenshot(new Page.ScreenshotOptions().setPath(picture).setFullPage(true));
-        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
-        page.screenshot(new Page.ScreenshotOptions()
-                .setPath(Path.of("target", "demo-dark.png"))
-                .setFullPage(true));
-        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
-        String wanted = System.getProperty("muster.demo.picture", "");
-        if (!wanted.isEmpty()) {
-            Path target = Path.of(wanted).toAbsolutePath();
-            Files.createDirectories(Objects.requireNonNull(target.getParent()));
-            Files.copy(picture, target, StandardCopyOption.REPLACE_EXISTING);
-        }
+    private JsonNode pictureOf(String name) throws Exception {
+        URI address = demo.process(name).addresses().orElseThrow().page().resolve("/console/picture?type=Counter");
+        return new ObjectMapper().readTree(page.request().get(address.toString()).body());
     }
 
-    private static LocatorAssertions.HasCountOptions within(double millis) {
-        return new LocatorAssertions.HasCountOptions().setTimeout(millis);
+    private DemoState stateOf(String name) throws InterruptedException {
+        return demo.cluster.client(demo.process(name)).fetchState().orElseThrow();
     }
 
-    private static LocatorAssertions.HasTextOptions textWithin(double millis) {
-        return new LocatorAssertions.HasTextOptions().setTimeout(millis);
+    private Locator status(String name) {
+        return page.locator("#nodes [data-key=" + name + "] .status");
+    }
+
+    private Locator button(String name) {
+        return page.getByRole(AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+    }
+
+    private void press(String name) {
+        button(name).click();
+    }
+
+    private void screenshot(String stage) {
+        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "demo-" + stage + ".png")).setFullPage(true));
     }
 }

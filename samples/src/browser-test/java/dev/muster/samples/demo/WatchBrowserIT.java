@@ -42,7 +42,8 @@ class WatchBrowserIT {
                 assertThat(page.locator(".taken")).hasText(new String[] {"A1"});
                 page.getByText("Deposit $100").click();
                 assertThat(page.locator("#message")).hasText("Deposited $100.");
-                page.getByLabel("B3").check();
+                assertThat(page.locator("#balance")).hasText("$100.00");
+page.getByLabel("B3").check();
                 page.getByText("Hold seats").click();
                 assertThat(page.locator("#order")).hasText("Held for ten minutes");
                 assertThat(cluster.findOwner("jazz")).contains(owner);
@@ -94,6 +95,37 @@ class WatchBrowserIT {
     }
 
     @Test
+    void a_hold_survives_a_reload_and_can_be_released(@TempDir Path directory) throws Exception {
+        try (ShopCluster cluster = new ShopCluster(directory)) {
+cluster.addNode();
+            Page page = CHROMIUM.open(cluster.liveNodes().get(0).page());
+            page.setViewportSize(320, 640);
+            page.getByText("Deposit $100").click();
+            page.getByLabel("C2").check();
+            page.getByText("Hold seats").click();
+            assertThat(page.locator("#order")).hasText("Held for ten minutes");
+
+            page.reload();
+
+            assertThat(page.locator("#balance")).hasText("$100.00");
+            assertThat(page.locator(".held")).hasText("C2");
+            assertThat(page.getByText("Hold seats")).isDisabled();
+            assertThat(page.locator("#release")).isEnabled();
+            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "shop-phone.png")));
+
+            page.locator("#release").click();
+
+            assertThat(page.locator("#order")).containsText("you released the seats");
+            assertThat(page.getByLabel("C2")).isEnabled();
+            assertThat(page.getByText("Hold seats")).isEnabled();
+            page.navigate(cluster.liveNodes().get(0).page().resolve("/orders.html").toString());
+            assertThat(page.locator("tr.canceled").boundingBox().height).isLessThan(100);
+            assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
+            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "orders-phone.png")));
+        }
+    }
+
+    @Test
     void the_visits_counter_keeps_updating_through_both_kills(@TempDir Path directory) throws Exception {
         try (DemoCluster cluster =
                 new DemoCluster(directory, DemoNetwork.plainLoopback("the test does not partition"), DemoStore.FILE)) {
@@ -109,7 +141,7 @@ class WatchBrowserIT {
                 Page page = CHROMIUM.open(proxy.address());
                 // Behind a real proxy, the browser cannot reach the nodes at their own addresses.
                 page.route(url -> !url.startsWith(proxy.address().toString()), Route::abort);
-                assertThat(page.locator("#served-text")).hasText("Served by " + serving.name());
+                assertThat(page.locator("#nodes a[href]")).hasText(serving.name());
                 addVisitAndExpectOnPage(cluster.client(other), page);
                 assertThat(page.locator("#visits-foot")).hasText("Lives on " + owner.name());
 
@@ -121,19 +153,19 @@ class WatchBrowserIT {
 
                 DemoNodeProcess replacement = cluster.addNode();
                 serving.kill();
-                await("a 502 for the event stream")
+                await("a 502 for the state")
                         .pollInSameThread()
                         .atMost(TIMEOUT)
                         .until(() -> {
                             page.title(); // Playwright runs the route handler only during a call.
-                            return proxy.failedPaths().contains("/api/events");
+                            return proxy.failedPaths().contains("/api/state");
                         });
                 proxy.switchTo(replacement.startupFuture().join().page());
 
-                assertThat(page.locator("#served-text")).hasText("Served by " + replacement.name());
+                assertThat(page.locator("#nodes a[href]")).hasText(replacement.name());
                 addVisitAndExpectOnPage(cluster.client(other), page);
                 assertThat(page.locator("#visits-foot")).hasAttribute("data-state", "settled");
-                assertThat(page.frameLocator("#console").locator("#connection")).containsText("Live");
+                assertThat(page.locator("#present li")).hasCount(1);
                 page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "demo-proxy.png")));
             }
         }

@@ -12,23 +12,22 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point of {@code ./muster demo}. It starts the node processes and then either handles key presses or runs
+ * The entry point of {@code ./muster demo}. It starts the node processes and then either serves the page and handles key presses, or runs
  * the {@link ScriptedCheck}.
  */
 public final class Demo {
     private static final PrintStream OUT = System.out;
 
     private final DemoCluster cluster;
-    private final PartitionController partitions;
+    private final DemoControls controls;
 
     private Demo(DemoCluster cluster) {
         this.cluster = cluster;
-        this.partitions = new PartitionController(cluster, OUT);
+        this.controls = new DemoControls(cluster, OUT);
     }
 
     /**
@@ -66,14 +65,15 @@ public final class Demo {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
         }
-        DemoCluster cluster = new DemoCluster(directory, DemoNetwork.open(options.network), store);
+        List<String> jvmFlags = options.isScript ? List.of() : DemoControls.NODE_FLAGS;
+        DemoCluster cluster = new DemoCluster(directory, DemoNetwork.open(options.network), store, jvmFlags);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "demo-end"));
         if (options.isScript) {
             timeout(ScriptedCheck.TOTAL_TIMEOUT);
         }
         try {
             OUT.println("  starting three nodes");
-            cluster.startInitialNodes().forEach(node -> OUT.println("  " + ScriptedCheck.describe(node)));
+            cluster.startInitialNodes().forEach(node -> OUT.println("  " + node.describe()));
             return options.isScript ? runScriptedCheck(cluster, startNanos) : new Demo(cluster).runInteractively();
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());
@@ -92,11 +92,10 @@ public final class Demo {
 
     private int runInteractively() throws IOException, InterruptedException {
         OUT.println();
-        OUT.println(
-                "  open " + cluster.liveNodes().get(0).startupFuture().join().page());
-        OUT.println("  the token for the console next to the page is in " + cluster.tokenFile());
+        OUT.println("  open " + ControlServer.start(controls).address());
+        OUT.println("  the token for the nodes' consoles is in " + cluster.tokenFile());
         OUT.println("  keys: k kill -9 the owner of visits, s start a node, p partition, h heal, q quit");
-        cluster.liveNodes().forEach(partitions::reportUnrequestedExit);
+
         for (int key = System.in.read(); key != 'q'; key = System.in.read()) {
             if (key < 0) {
                 OUT.println("  standard input is closed; stop the demo with Ctrl-C or a signal");
@@ -110,36 +109,26 @@ public final class Demo {
 
     private void onKey(int key) throws IOException, InterruptedException {
         try {
-            if (key == 'k') {
-                killOwner();
-            } else if (key == 's') {
-                OUT.println("  starting a node");
-                DemoNodeProcess node = cluster.addNode();
-                partitions.reportUnrequestedExit(node);
-                OUT.println("  " + ScriptedCheck.describe(node));
-            } else if (key == 'p') {
-                partitions.isolateVisitsOwner();
-            } else if (key == 'h') {
-                partitions.heal();
+            switch (key) {
+                case 'k' -> controls.kill(findVisitsOwner());
+                case 's' -> controls.addNode();
+                case 'p' -> controls.cutOff(findVisitsOwner());
+                case 'h' -> controls.heal();
+                default -> {}
             }
         } catch (IllegalStateException e) {
             OUT.println("  " + e.getMessage());
         }
     }
 
-    private void killOwner() throws InterruptedException {
-        if (cluster.liveNodes().size() == 1) {
-            OUT.println("  this is the last node; press s to start another one first, or q to quit");
-            return;
+    private String findVisitsOwner() throws InterruptedException {
+        if (cluster.liveNodes().size() <= 1) {
+            throw new IllegalStateException("That takes two nodes; press s to start another one, or q to quit");
         }
-        Optional<DemoNodeProcess> owner = cluster.findVisitsOwner();
-        if (owner.isEmpty()) {
-            OUT.println("  visits has no owner at the moment; try again in a second");
-            return;
-        }
-        owner.get().kill();
-        OUT.println("  killed " + owner.get().name() + " (pid " + owner.get().pid()
-                + "); the page reconnects to another node");
+        return cluster.findVisitsOwner()
+                .orElseThrow(
+                        () -> new IllegalStateException("Visits has no owner at the moment; try again in a second"))
+                .name();
     }
 
     private static void awaitSignal() throws InterruptedException {

@@ -10,14 +10,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.UUID;
 
 /** The node processes of one demo. They all run on this machine and share one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
-    private static final int MAX_NODES = 7;
+    static final int MAX_NODES = 7;
 
     /**
      * The Pekko setting for the source address of outbound connections, by which the network identifies the connecting
@@ -34,6 +32,7 @@ final class DemoCluster implements AutoCloseable {
             .connectTimeout(Duration.ofSeconds(2))
             .build();
     private final List<DemoNodeProcess> nodes = new ArrayList<>();
+    private final List<String> jvmFlags;
     private int lastNumber;
     private boolean isClosed;
 
@@ -42,6 +41,12 @@ final class DemoCluster implements AutoCloseable {
      * store.
      */
     DemoCluster(Path directory, DemoNetwork network, DemoStore store) {
+        this(directory, network, store, List.of());
+    }
+
+    /** Creates an empty cluster whose nodes get additional JVM flags. */
+    DemoCluster(Path directory, DemoNetwork network, DemoStore store, List<String> jvmFlags) {
+        this.jvmFlags = jvmFlags;
         this.directory = directory;
         this.network = network;
         this.store = store;
@@ -65,15 +70,14 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /**
-     * Starts one more node and waits until it is up.
+     * Starts a node under a new name and waits until it is up.
      *
      * @throws IllegalStateException if the node does not come up, or the maximum number of nodes is already running
      */
     DemoNodeProcess addNode() throws IOException, InterruptedException {
-        if (liveNodes().size() >= MAX_NODES) {
-            throw new IllegalStateException("The demo runs at most " + MAX_NODES + " nodes on one machine");
-        }
-        return startNode(allocateNodeName());
+        DemoNodeProcess started = launchJoining(allocateNodeName());
+        awaitUp(started);
+        return started;
     }
 
     /**
@@ -83,27 +87,33 @@ final class DemoCluster implements AutoCloseable {
      * @throws IllegalStateException if a node does not come up
      */
     List<DemoNodeProcess> restartExitedNodes() throws IOException, InterruptedException {
-        List<String> names = new ArrayList<>();
-        synchronized (this) {
-            nodes.stream().filter(DemoNodeProcess::hasExitedOnItsOwn).forEach(node -> names.add(node.name()));
-            nodes.removeIf(DemoNodeProcess::hasExitedOnItsOwn);
-        }
         List<DemoNodeProcess> started = new ArrayList<>();
-        for (String name : names) {
-            started.add(startNode(name));
+        for (DemoNodeProcess node : allNodes()) {
+            if (node.state() == DemoNodeProcess.State.EXITED) {
+                started.add(launchJoining(node.name()));
+                awaitUp(started.get(started.size() - 1));
+            }
         }
         return started;
     }
 
-    private DemoNodeProcess startNode(String name) throws IOException, InterruptedException {
-        List<String> seeds = liveNodes().stream()
-                .map(DemoNodeProcess::startupFuture)
-                .filter(up -> up.isDone() && !up.isCompletedExceptionally())
-                .map(up -> up.join().cluster())
+    /**
+     * Starts a node that joins the others, without waiting for it. It replaces the exited process of that name, if any.
+     *
+     * @throws IllegalStateException if no node can be started at the moment
+     */
+    synchronized DemoNodeProcess launchJoining(String name) throws IOException {
+        List<DemoNodeProcess> live = liveNodes();
+        List<String> seeds = live.stream()
+                .flatMap(node -> node.addresses().stream())
+                .map(DemoNodeProcess.StartupInfo::cluster)
                 .toList();
-        DemoNodeProcess started = launch(name, seeds);
-        awaitUp(started);
-        return started;
+        if (live.size() >= MAX_NODES) {
+            throw new IllegalStateException("The demo runs at most " + MAX_NODES + " nodes on one machine");
+        } else if (seeds.isEmpty() && !live.isEmpty()) {
+            throw new IllegalStateException("Wait until " + live.get(0).name() + " has formed the cluster");
+        }
+        return launch(name, seeds);
     }
 
     /** Returns the file with the console token that all nodes share. Each run of the demo generates a new token. */
@@ -122,18 +132,9 @@ final class DemoCluster implements AutoCloseable {
         return network;
     }
 
-    /** Returns whether every live node reports exactly the live nodes as its reachable members. */
-    boolean isConverged() throws InterruptedException {
-        List<DemoNodeProcess> liveNodes = liveNodes();
-        SortedSet<String> names = new TreeSet<>();
-        liveNodes.forEach(node -> names.add(node.name()));
-        for (DemoNodeProcess node : liveNodes) {
-            Optional<DemoState> state = client(node).fetchState();
-            if (state.isEmpty() || !state.get().reachableNames().equals(names)) {
-                return false;
-            }
-        }
-        return true;
+    /** Returns the latest process of each name, whether it is running or not. */
+    synchronized List<DemoNodeProcess> allNodes() {
+        return List.copyOf(nodes);
     }
 
     synchronized List<DemoNodeProcess> liveNodes() {
@@ -148,8 +149,9 @@ final class DemoCluster implements AutoCloseable {
     /** Returns the node that owns the visits counter, according to the first node that reports a live owner. */
     Optional<DemoNodeProcess> findVisitsOwner() throws InterruptedException {
         for (DemoNodeProcess node : liveNodes()) {
-            Optional<String> owner =
-                    client(node).fetchState().map(state -> state.visits().owner());
+            Optional<String> owner = node.state() == DemoNodeProcess.State.RUNNING
+                    ? client(node).fetchState().map(state -> state.visits().owner())
+                    : Optional.empty();
             Optional<DemoNodeProcess> found = liveNodes().stream()
                     .filter(candidate -> owner.isPresent() && candidate.name().equals(owner.get()))
                     .findFirst();
@@ -168,6 +170,9 @@ final class DemoCluster implements AutoCloseable {
             isClosed = true;
             all = List.copyOf(nodes);
         }
+        all.stream()
+                .filter(node -> node.state() == DemoNodeProcess.State.PAUSED)
+                .forEach(DemoNodeProcess::kill);
         all.forEach(DemoNodeProcess::requestStop);
         try {
             all.forEach(node -> node.awaitExitOrKill(STOP_TIMEOUT));
@@ -178,7 +183,7 @@ final class DemoCluster implements AutoCloseable {
     }
 
     /** Returns an unused node name and deletes any log file that an earlier demo left under that name. */
-    private synchronized String allocateNodeName() throws IOException {
+    synchronized String allocateNodeName() throws IOException {
         lastNumber++;
         String name = "n" + lastNumber;
         Files.deleteIfExists(directory.resolve(name + ".log"));
@@ -193,6 +198,7 @@ final class DemoCluster implements AutoCloseable {
         String port =
                 attachment.map(address -> Integer.toString(address.port())).orElse("0");
         List<String> flags = new ArrayList<>(store.jvmFlags());
+        flags.addAll(jvmFlags);
         flags.add("-Dmuster.web-token-file=" + tokenFile());
         flags.add("-Dmuster.join-timeout=10m"); // The default is too short on a busy machine.
         attachment.map(DemoCluster::addressJvmFlags).ifPresent(flags::addAll);
@@ -200,6 +206,7 @@ final class DemoCluster implements AutoCloseable {
         List<String> arguments =
                 List.of("--port", port, "--web", "0", "--data", data, "--seeds", String.join(",", seeds));
         DemoNodeProcess node = new DemoNodeProcess(name, flags, store.environment(), arguments, directory);
+        nodes.removeIf(previous -> previous.name().equals(name));
         nodes.add(node);
         node.onExit(() -> reportExitToPeers(node));
         return node;
@@ -207,11 +214,7 @@ final class DemoCluster implements AutoCloseable {
 
     /** Notifies the other nodes of an exit, which the parent process sees sooner than their failure detectors do. */
     private void reportExitToPeers(DemoNodeProcess exited) {
-        if (exited.startupFuture().isDone() && !exited.startupFuture().isCompletedExceptionally()) {
-            liveNodes()
-                    .forEach(other ->
-                            other.notifyPeerExited(exited.startupFuture().join()));
-        }
+        exited.addresses().ifPresent(info -> liveNodes().forEach(other -> other.notifyPeerExited(info)));
     }
 
     /**

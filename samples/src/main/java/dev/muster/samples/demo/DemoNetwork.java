@@ -105,7 +105,7 @@ final class DemoNetwork implements AutoCloseable {
 
     /**
      * Returns the addresses of the named node, which stay the same across restarts, or empty on plain loopback. A node
-     * that is first attached during a partition joins the majority side.
+     * that is first attached during a partition joins the near side.
      */
     synchronized Optional<Attachment> attach(String name) throws IOException {
         if (network == null) {
@@ -118,12 +118,16 @@ final class DemoNetwork implements AutoCloseable {
         return Optional.of(attachment);
     }
 
+    synchronized boolean isIsolated(String name) {
+        return isolated.contains(name);
+    }
+
     synchronized boolean isPartitioned() {
         return !isolated.isEmpty();
     }
 
     /**
-     * Cuts one node off from all others, in both directions.
+     * Moves a node to the far side of the cut, where it reaches only the other nodes on that side.
      *
      * @throws IllegalStateException if partitions are unavailable or a link cannot be changed; in the latter case some
      *     links may already be cut, and {@link #heal} restores them
@@ -136,7 +140,7 @@ final class DemoNetwork implements AutoCloseable {
         isolated.add(name);
         for (String other : attached) {
             if (!other.equals(name)) {
-                setBothDirections(name, other, LinkState.CLEAR.cut());
+                setBothDirections(name, other, isolated.contains(other) ? LinkState.CLEAR : LinkState.CLEAR.cut());
             }
         }
     }

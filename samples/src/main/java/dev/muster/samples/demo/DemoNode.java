@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of the demo. It hosts a counter entity, a replicated counter and presence, and serves the page that shows
+ * One node of the demo. It hosts a counter entity, replicated data and presence, and serves the page that shows
  * them.
  */
 public final class DemoNode {

@@ -3,6 +3,7 @@ package dev.muster.samples.demo;
 import dev.muster.harness.ChildJvm;
 import dev.muster.harness.JvmOutputReader;
 import dev.muster.harness.LogTail;
+import dev.muster.harness.ProcessPauser;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +26,19 @@ final class DemoNodeProcess {
     private final long startNanos = System.nanoTime();
     private final ChildJvm jvm;
     private volatile boolean wasStopRequested;
+    private volatile boolean wasKilled;
+
+    /** The state of the process, as its parent sees it. */
+    enum State {
+        STARTING,
+        RUNNING,
+        PAUSED,
+        STOPPING,
+        STOPPED,
+        KILLED,
+        /** The process has exited by itself. */
+        EXITED
+    }
 
     /**
      * The addresses that a node reported when it came up.
@@ -77,20 +92,37 @@ final class DemoNodeProcess {
         return jvm.process().isAlive();
     }
 
-    /** Returns whether the process has exited without being stopped or killed by the demo. */
-    boolean hasExitedOnItsOwn() {
-        return !isAlive() && !wasStopRequested;
+    State state() {
+        if (!isAlive()) {
+            return wasKilled ? State.KILLED : wasStopRequested ? State.STOPPED : State.EXITED;
+        } else if (jvm.pauser().isPaused()) {
+            return State.PAUSED;
+        }
+        return wasStopRequested ? State.STOPPING : addresses().isPresent() ? State.RUNNING : State.STARTING;
     }
 
-    /**
-     * Runs {@code action} on an unspecified thread if the process exits without being stopped or killed by the demo.
-     */
-    void onUnrequestedExit(Runnable action) {
-        jvm.onExit(() -> {
-            if (!wasStopRequested) {
-                action.run();
-            }
-        });
+    /** Returns what the node reported when it came up, or empty if it has not come up. */
+    Optional<StartupInfo> addresses() {
+        return startupInfo.isDone() && !startupInfo.isCompletedExceptionally()
+                ? Optional.of(startupInfo.join())
+                : Optional.empty();
+    }
+
+    /** Returns one line about a node that has come up. */
+    String describe() {
+        StartupInfo info = startupInfo.join();
+        return String.format(
+                Locale.ROOT,
+                "%s  pid %-7d  cluster %s  page %s  up in %.1f s",
+                name(),
+                pid(),
+                info.cluster(),
+                info.page(),
+                info.startupDuration().toMillis() / 1000.0);
+    }
+
+    ProcessPauser pauser() {
+        return jvm.pauser();
     }
 
     /** Runs {@code action} on an unspecified thread when the process exits for any reason. */
@@ -119,6 +151,7 @@ final class DemoNodeProcess {
     /** Kills the process, like {@code kill -9}, and waits until it has exited. */
     void kill() {
         wasStopRequested = true;
+        wasKilled = true;
         jvm.kill();
     }
 

@@ -1,7 +1,10 @@
 package dev.muster.samples.demo;
 
 import dev.muster.crdt.CounterHandle;
+import dev.muster.crdt.Element;
 import dev.muster.crdt.Presence;
+import dev.muster.crdt.RegisterHandle;
+import dev.muster.crdt.SetHandle;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
@@ -12,12 +15,17 @@ import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.samples.Counter;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** The web page of one node and the HTTP API behind it. */
 final class DemoPages implements AutoCloseable {
@@ -38,36 +46,70 @@ final class DemoPages implements AutoCloseable {
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int MAX_TIMELINE_EVENTS = 40;
+    private static final long TICK_MILLIS = 250;
+    private static final List<String> FRUIT = List.of("apple", "pear", "plum");
+    private static final List<String> WEATHER = List.of("sun", "rain", "snow");
+    private static final List<String> FILES = List.of(
+            "demo.css",
+            "demo.js",
+            "sources.js",
+            "model.js",
+            "membership.js",
+            "sharding.js",
+            "split-brain.js",
+            "replicas.js",
+            "presence.js",
+            "tour.js",
+            "favicon.svg");
 
     private final Node node;
     private final String name;
     private final CounterHandle clicks;
+    private final SetHandle<String> fruit;
+    private final RegisterHandle<String> weather;
     private final Presence room;
     private final Presence nodes;
     private final VisitsWatcher visits;
     private final VisitsOwner visitsOwner;
+    private final BackgroundLoad load;
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "demo-ticks");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     DemoPages(Node node, String name) {
         this.node = node;
         this.name = name;
         this.clicks = node.counters().get(CLICKS);
+        this.fruit = node.sets().get("fruit", Element.strings());
+        this.weather = node.registers().get("weather", Element.strings());
+        this.load = new BackgroundLoad(node);
         this.room = node.presence(ROOM);
         this.nodes = node.presence(NODES);
         this.visits = new VisitsWatcher(node.timeline());
-        this.visitsOwner = VisitsOwner.track(node, this::nameOf);
+        this.visitsOwner = new VisitsOwner(node, this::nameOf);
         node.entity(Counter.class, VISITS).watch(new Counter.Get()).subscribe(visits);
     }
 
-    void registerRoutes(Routes routes) {
+    /** Adds the page's own files, which the launcher serves too. */
+    static void registerFiles(Routes routes) {
         routes.resource("/", "demo/index.html");
-        routes.resource("/demo.css", "demo/demo.css");
-        routes.resource("/demo.js", "demo/demo.js");
+        routes.resource("/style.css", "style.css");
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
-        routes.resource("/favicon.svg", "demo/favicon.svg");
+        FILES.forEach(file -> routes.resource("/" + file, "demo/" + file));
+    }
+
+    void registerRoutes(Routes routes) {
+        registerFiles(routes);
+        routes.get("/control", request -> WebResponse.noContent()); // Only the launcher has controls.
         routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(currentState())));
-        routes.get("/api/visits", request -> askVisitsCounter(new Counter.Get()));
-        routes.post("/api/visits", request -> askVisitsCounter(new Counter.Add(1)));
+        routes.get("/api/visits", request -> askVisitsCounter(request, new Counter.Get()));
+        routes.post("/api/visits", request -> askVisitsCounter(request, new Counter.Add(1)));
         routes.post("/api/clicks", request -> incrementClicks());
+        routes.post("/api/fruit/{value}/add", request -> write(request, FRUIT, fruit::add));
+        routes.post("/api/fruit/{value}/remove", request -> write(request, FRUIT, fruit::remove));
+        routes.post("/api/weather/{value}", request -> write(request, WEATHER, weather::set));
         routes.events("/api/events", () -> DemoState.toJson(currentState()));
         routes.events(
                 "/api/room",
@@ -75,8 +117,9 @@ final class DemoPages implements AutoCloseable {
                         room, tabId(request), Guest.fromRequest(request).metadata(name)));
     }
 
-    /** Publishes this node's name, page address and process id to the other nodes. */
+    /** Publishes this node's name, page address and process id to the other nodes, and starts the periodic work. */
     void announce() {
+        var unusedTicks = scheduler.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
         var unused = nodes.join(
                 name,
                 Map.of(
@@ -86,13 +129,31 @@ final class DemoPages implements AutoCloseable {
 
     @Override
     public void close() {
-        visitsOwner.close();
+        scheduler.shutdownNow();
     }
 
-    private WebResponse askVisitsCounter(Counter.Command<Long> command) {
+    private void tick() {
+        visitsOwner.lookUp();
+        if (!room.list().isEmpty()) {
+            load.tick();
+        }
+    }
+
+    private static WebResponse write(WebRequest request, List<String> allowed, Consumer<String> writer) {
+        if (!allowed.contains(request.parameter("value"))) {
+            return WebResponse.problem(400, "The value must be one of " + allowed);
+        }
+        writer.accept(request.parameter("value"));
+        return WebResponse.noContent();
+    }
+
+    /** A browser may repeat a request when a connection breaks, so the page sends a key with each visit. */
+    private WebResponse askVisitsCounter(WebRequest request, Counter.Command<Long> command) {
+        EntityRef<Counter> counter = node.entity(Counter.class, VISITS);
         try {
-            long total = node.entity(Counter.class, VISITS)
-                    .ask(command, ASK_TIMEOUT)
+            long total = request.query("key")
+                    .map(key -> counter.once(key).ask(command, ASK_TIMEOUT))
+                    .orElseGet(() -> counter.ask(command, ASK_TIMEOUT))
                     .toCompletableFuture()
                     .join();
             visits.recordTotal(total);
@@ -124,8 +185,11 @@ final class DemoPages implements AutoCloseable {
         List<Presence.Entry> directory = nodes.list();
         return new DemoState(
                 name,
+                node.self().node().toString(),
                 new DemoState.Visits(visits.total(), visitsOwner.name(), visits.isLive() && visitsOwner.isAvailable()),
                 clicks.value(),
+                fruit.values().stream().sorted().toList(),
+                weather.value().orElse(""),
                 node.membership().members().stream()
                         .map(member -> toMemberView(member, directory))
                         .toList(),

@@ -5,25 +5,28 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * The cluster and its counters as one node sees them. The page receives this record as JSON, so the component names are
  * part of its API.
  *
  * @param node the name of the node whose view this is
+ * @param run its node id
  * @param visits the entity counter
- * @param clicks the value of the replicated counter
+ * @param clicks this node's copy of the replicated counter
+ * @param fruit its copy of the replicated set, sorted
+ * @param weather its copy of the replicated register, or empty
  * @param members the cluster members, including this node
  * @param present the browser tabs that are open on any node
  * @param timeline the most recent events on this node, oldest first
  */
 record DemoState(
         String node,
+        String run,
         Visits visits,
         long clicks,
+        List<String> fruit,
+        String weather,
         List<MemberView> members,
         List<Tab> present,
         List<TimelineEvent> timeline) {
@@ -75,14 +78,6 @@ record DemoState(
 
     Optional<MemberView> member(String name) {
         return members.stream().filter(member -> member.name().equals(name)).findFirst();
-    }
-
-    /** Returns the names of the members that are up and reachable from this node, including itself. */
-    SortedSet<String> reachableNames() {
-        return members.stream()
-                .filter(member -> member.reachable() && member.status().equals("up"))
-                .map(MemberView::name)
-                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Serializes a record as single-line JSON. */

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -31,7 +30,7 @@ final class ScriptedCheck {
 
     private final DemoCluster cluster;
     private final PrintStream out;
-    private final PartitionController partitions;
+
     private final List<Closeable> tabs = new ArrayList<>();
     private final List<ClickRound> rounds = new ArrayList<>();
     /** The node that failed during each round. Clicks that it had not yet replicated may be lost. */
@@ -42,7 +41,6 @@ final class ScriptedCheck {
     ScriptedCheck(DemoCluster cluster, PrintStream out) {
         this.cluster = cluster;
         this.out = out;
-        this.partitions = new PartitionController(cluster, out);
     }
 
     /**
@@ -92,13 +90,16 @@ final class ScriptedCheck {
                 newOwner, failoverRound.longestWaitSeconds(survivors));
 
         DemoNodeProcess replacement = cluster.addNode();
-        out.println("  " + describe(replacement));
+        out.println("  " + replacement.describe());
         openTabs(List.of(replacement));
         failoverRound.addClicker(replacement);
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS);
         failoverRound.stop();
         out.printf("  kept clicking on %d nodes: %s%n", cluster.liveNodes().size(), failoverRound.summary());
-        if (partitions.checkAvailable()) {
+        Optional<String> unavailableReason = cluster.network().unavailableReason();
+        if (unavailableReason.isPresent()) {
+            out.println("  partitions are unavailable on this machine: " + unavailableReason.get());
+        } else {
             partitionAndHeal();
         }
         return verifyCounters(visitsBefore);
@@ -112,7 +113,10 @@ final class ScriptedCheck {
         goneNodeNames.add(owner.name());
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
         long cutNanos = System.nanoTime();
-        partitions.isolate(owner);
+        cluster.network().isolate(owner.name());
+        out.printf(
+                "  isolated %s, the owner of visits, using %s%n",
+                owner.name(), cluster.network().modeName());
         await(owner.name() + " shuts itself down", () -> Optional.of(true).filter(ignored -> !owner.isAlive()));
         double shutdownSeconds = secondsSince(cutNanos);
         List<DemoNodeProcess> majority = cluster.liveNodes();
@@ -122,7 +126,8 @@ final class ScriptedCheck {
         double recoveredSeconds = secondsSince(cutNanos);
 
         cluster.network().heal();
-        List<DemoNodeProcess> restarted = partitions.restartExitedNodes();
+        List<DemoNodeProcess> restarted = cluster.restartExitedNodes();
+        restarted.forEach(node -> out.println("  " + node.describe()));
         openTabs(restarted);
         restarted.forEach(partitionRound::addClicker);
         TimeUnit.MILLISECONDS.sleep(CLICKING_MILLIS / 2);
@@ -264,18 +269,6 @@ final class ScriptedCheck {
         rounds.add(round);
         nodes.forEach(round::addClicker);
         return round;
-    }
-
-    static String describe(DemoNodeProcess node) {
-        DemoNodeProcess.StartupInfo startupInfo = node.startupFuture().join();
-        return String.format(
-                Locale.ROOT,
-                "%s  pid %-7d  cluster %s  page %s  up in %.1f s",
-                node.name(),
-                node.pid(),
-                startupInfo.cluster(),
-                startupInfo.page(),
-                startupInfo.startupDuration().toMillis() / 1000.0);
     }
 
     private static String tabName(DemoNodeProcess node) {

@@ -10,10 +10,10 @@ public final class Customer extends DurableEntity<Customer, Customer.Account> {
     /** The stored state: the balance in cents and the purchased tickets. */
     public record Account(long cents, List<String> tickets) {}
 
-    /** Adds money to the balance. */
+    /** Adds money to the balance. The request is rejected if the amount is negative or the sum would overflow. */
     public record Deposit(long cents) implements Request<Customer, Account> {}
 
-    /** Deducts money from the balance. The request is rejected if the balance is too low. */
+    /** Deducts money from the balance. The request is rejected if the amount is negative or too high. */
     public record Pay(long cents) implements Request<Customer, Account> {}
 
     /** Adds a ticket to the account. */
@@ -27,14 +27,18 @@ public final class Customer extends DurableEntity<Customer, Customer.Account> {
         super(new Account(0, List.of()));
         on(
                 Deposit.class,
-                deposit -> save(new Account(state().cents() + deposit.cents(), state().tickets()))
-                        .thenReply(account -> account));
+                deposit -> deposit.cents() < 0 || deposit.cents() > Long.MAX_VALUE - state().cents()
+                        ? reject("cannot deposit " + deposit.cents() + " cents")
+                        : save(new Account(state().cents() + deposit.cents(), state().tickets()))
+                                .thenReply(account -> account));
         on(
                 Pay.class,
-                pay -> pay.cents() > state().cents()
-                        ? reject("only " + state().cents() + " cents left")
-                        : save(new Account(state().cents() - pay.cents(), state().tickets()))
-                                .thenReply(account -> account));
+                pay -> pay.cents() < 0
+                        ? reject("cannot pay " + pay.cents() + " cents")
+                        : pay.cents() > state().cents()
+                                ? reject("only " + state().cents() + " cents left")
+                                : save(new Account(state().cents() - pay.cents(), state().tickets()))
+                                        .thenReply(account -> account));
         on(AddTicket.class, add -> {
             List<String> tickets = new ArrayList<>(state().tickets());
             tickets.add(add.ticket());

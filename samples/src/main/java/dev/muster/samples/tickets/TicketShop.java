@@ -16,9 +16,11 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** Runs the ticket shop on one node with a seat map and a small HTTP API. Start it with {@code ./muster tickets}. */
 public final class TicketShop {
@@ -98,9 +100,10 @@ public final class TicketShop {
 
     static void registerRoutes(Node node, Routes routes) {
         routes.resource("/", "tickets/index.html");
+        routes.resource("/style.css", "style.css");
         routes.resource("/favicon.svg", "demo/favicon.svg");
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
-        List.of("shop.css", "shop.js", "orders.html", "orders.js")
+        List.of("shop.css", "page.js", "shop.js", "orders.html", "orders.js")
                 .forEach(file -> routes.resource("/" + file, "tickets/" + file));
         // A real shop would show these to its staff only.
         routes.get("/orders", request -> {
@@ -117,12 +120,14 @@ public final class TicketShop {
         routes.events(
                 "/orders/{id}/status",
                 request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
-        routes.post(
-                "/customers/{id}/deposit",
-                request -> askAndRespond(
-                        customer(node, request),
-                        new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents")))));
+        routes.post("/customers/{id}/deposit", request -> deposit(customer(node, request), request));
         routes.get("/customers/{id}", request -> askAndRespond(customer(node, request), new Customer.Show()));
+        routes.get(
+                "/customers/{id}/account",
+                request -> WebResponse.json(Json.of(customer(node, request).await(new Customer.Show()))));
+        routes.post(
+                "/orders/{id}/cancel",
+                request -> askAndRespond(order(node, request), Order.undo("you released the seats")));
         routes.post("/orders/{id}", request -> {
             TreeSet<String> seats = new TreeSet<>(
                     List.of(requiredQueryParameter(request, "seats").split(",")));
@@ -139,6 +144,13 @@ public final class TicketShop {
             WebResponse checkOutResponse = askAndRespond(order(node, request), new Order.CheckOut());
             return checkOutResponse.status() == 200 ? awaitEnd(order(node, request)) : checkOutResponse;
         });
+    }
+
+    /** A browser may repeat a request when a connection breaks. With a key, the copy deposits nothing. */
+    private static WebResponse deposit(EntityRef<Customer> customer, WebRequest request) {
+        Customer.Deposit deposit = new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents")));
+        Optional<String> key = request.header("Idempotency-Key");
+        return respond(() -> key.isPresent() ? customer.once(key.get()).await(deposit) : customer.await(deposit));
     }
 
     /** In a rush, an order can wait for the payment provider for longer than a request should. */
@@ -172,13 +184,14 @@ public final class TicketShop {
         return WebResponse.noContent();
     }
 
-    /**
-     * Sends the request to the entity and returns its reply as text. A rejection becomes HTTP 409 with the entity's
-     * reason.
-     */
     private static <E extends Entity<E>> WebResponse askAndRespond(EntityRef<E> entity, Request<E, ?> request) {
+        return respond(() -> entity.await(request));
+    }
+
+    /** Returns an entity's reply as text. A rejection becomes HTTP 409 with the entity's reason. */
+    private static WebResponse respond(Supplier<?> reply) {
         try {
-            return WebResponse.text(entity.await(request) + "\n");
+            return WebResponse.text(reply.get() + "\n");
         } catch (RequestRejected rejected) {
             return WebResponse.problem(409, String.valueOf(rejected.getMessage()));
         }

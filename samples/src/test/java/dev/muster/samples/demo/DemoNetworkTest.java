@@ -9,19 +9,14 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class DemoNetworkTest {
     private final Noted noted = new Noted();
@@ -94,15 +89,15 @@ class DemoNetworkTest {
     }
 
     @Test
-    void the_partition_key_prints_why_partitions_are_unavailable(@TempDir Path folder) throws Exception {
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
-        try (DemoCluster cluster =
-                new DemoCluster(folder, DemoNetwork.plainLoopback("it has no wires"), DemoStore.FILE)) {
-            new PartitionController(cluster, new PrintStream(said, true, StandardCharsets.UTF_8)).isolateVisitsOwner();
+    void nodes_that_are_cut_off_form_one_side() throws Exception {
+        for (String name : List.of("n1", "n2", "n3")) {
+            network.attach(name);
         }
 
-        assertThat(said.toString(StandardCharsets.UTF_8).lines())
-                .containsExactly("  partitions are unavailable on this machine: it has no wires");
+        network.isolate("n2");
+        network.isolate("n3");
+
+        assertThat(noted.cut).extracting(Direction::toString).containsExactly("n1>n2", "n1>n3", "n2>n1", "n3>n1");
     }
 
     /** A fake network that records which directions are cut. */

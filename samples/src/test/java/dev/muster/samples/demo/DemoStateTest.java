@@ -10,8 +10,11 @@ import org.junit.jupiter.api.Test;
 class DemoStateTest {
     private static final DemoState STATE = new DemoState(
             "n1",
+            "127.0.0.1:1#a",
             new DemoState.Visits(7, "n2", true),
             3,
+            List.of("pear"),
+            "sun",
             List.of(new DemoState.MemberView("n1", "127.0.0.1:1", "up", true, "http://127.0.0.1:2", 42)),
             List.of(new DemoState.Tab("s", "</script>\"", "#0f766e", "n1")),
             List.of(new DemoState.TimelineEvent(1, "2026-11-24T00:00:00Z", "owner", "visits lives on n2")));

@@ -7,15 +7,22 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the demo page works with a strict content security policy and with a screen reader. */
 class PageTest {
     private static final Pattern SCRIPT = Pattern.compile("<script\\b[^>]*>([^<]*)</script>");
-    private static final Pattern ELEMENT_BY_ID = Pattern.compile("element\\(\"([a-z-]+)\"\\)");
+    private static final Pattern ELEMENT_BY_ID = Pattern.compile("(?:element|setText|setChildren)\\(\"([a-z-]+)\"");
+    private static final Pattern IMPORT = Pattern.compile("from \"\\./([a-z-]+\\.js)\"");
 
     private final String html = read("index.html");
-    private final String script = read("demo.js");
+    private final String script = Stream.concat(
+                    Stream.of("demo.js"),
+                    IMPORT.matcher(read("demo.js")).results().map(found -> found.group(1)))
+            .map(PageTest::read)
+            .collect(Collectors.joining());
 
     @Test
     void no_script_and_no_style_is_inline() {

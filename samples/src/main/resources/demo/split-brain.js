@@ -1,0 +1,53 @@
+// The split-brain panel: which side holds leases, and the resolver's latest decision.
+import { listNames, styleOf } from "./model.js";
+
+const SENTENCES = {
+  crash: (self, victims) => `${self} removed ${victims}, whose process had exited.`,
+  split: (self, victims) => `${self} removed ${victims}, whose lease had run out, as a majority confirmed.`,
+  lost: (self) => `${self} shut itself down, because it was on the losing side.`,
+  removed: (self) => `${self} shut itself down, because the others had removed it.`,
+  no_lease: (self) => `${self} shut itself down, because no majority had renewed its lease for too long.`,
+};
+
+const seen = new Set();
+let latest = "";
+let wasOpen = false;
+
+export function showSplitBrain({ nodes, observers, isCut, hasTwoSides }, launcher) {
+  const live = nodes.filter((node) => !node.hasEnded && node.state !== "starting");
+  const sides = isCut ? [false, true].map((side) => live.filter((node) => node.cutOff === side)) : [true, false].map((has) => live.filter((node) => holdsLease(node) === has));
+  setChildren("sides", sides.filter((side) => side.length).map((side) => describeSide(side, isCut)));
+  const isOpen = hasTwoSides || live.some((node) => node.state === "paused");
+  latest = isOpen && !wasOpen ? "" : latest;
+  wasOpen = isOpen;
+  observers.forEach(noteDecisions);
+  const waiting = `In this demo, the resolver waits ${launcher?.graceSeconds} s for an unreachable node to return.`;
+  setText("decision-title", latest ? "The resolver’s latest decision" : isOpen ? waiting : "The resolver has nothing to decide.");
+  setText("decision", latest);
+}
+
+/** For a node that it cannot read, as behind a proxy, the page goes by what another node reports. */
+const holdsLease = (node) => (node.isFresh ? node.hasLease : node.state === "paused" ? node.leaseMillis > 0 : node.member?.liveness === "alive");
+
+function describeSide(side, isCut) {
+  const holders = side.filter(holdsLease);
+  const [one, title] = [side.length === 1, `${listNames(side)}${isCut && side[0].cutOff ? ", beyond the cut" : ""}`];
+  const [tone, text] = !holders.length
+    ? ["bad", "No lease, so no entity runs there."]
+    : holders.length < side.length
+      ? ["doubt", `Only ${listNames(holders)} may run entities.`]
+      : ["good", one ? "Has its lease, and runs entities." : "Have leases, and run entities."];
+  return createElement("li", `note ${tone}`, createElement("b", "", title), text);
+}
+
+/** The page keeps the latest decision, because the node that made it may be the next to go. */
+function noteDecisions({ name, reading }) {
+  for (const { ground, victims, sentence } of reading.membership.decisions) {
+    const key = victims.join();
+    if (!seen.has(key)) {
+      seen.add(key);
+      const names = listNames(victims.map((run) => styleOf(run.split("#")[0])));
+      latest = SENTENCES[ground]?.(name, names) ?? sentence;
+    }
+  }
+}
