@@ -339,11 +339,17 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         boolean hasUnseenGifts = after.given.entrySet().stream()
                 .anyMatch(gift -> gift.getValue() > before.given.getOrDefault(gift.getKey(), 0L));
         long returned = Math.max(0, -removed);
-        Account account = (live == null ? Account.EMPTY : before)
+        Account account = (live == null ? reopenedAccount(last.replica()) : before)
                 .withAdded(added + returned)
                 .withRemoved(removed + returned)
                 .withReleased(hasUnseenGifts ? List.of() : List.of(last.replica()));
         return last.withContent(account.encode(), history.earlierDots().union(writes.dotsBy(last.replica())));
+    }
+
+    /** Other accounts may still list transfers to a retired replica, whose rights went to the one that took it over. */
+    private Account reopenedAccount(long replica) {
+        long takenOver = totalRights(readAccounts(), replica);
+        return new Account(0, 0, -takenOver, Collections.emptySortedMap(), Collections.emptySortedSet());
     }
 
     private Delta writeAccount(SortedMap<Long, Account> accounts, long replica, Account account) {

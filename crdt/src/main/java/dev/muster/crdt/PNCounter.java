@@ -163,7 +163,10 @@ public record PNCounter(Shard shard, DotStore writes) {
         return CounterContent.isReset(content);
     }
 
-    /** Returns the replicas whose additions the reset with this content has observed, but finds no total of. */
+    /**
+     * Returns the replicas whose additions the reset with this content has observed, but may find no total of. The part
+     * below the baseline of a total that was handed over may have been taken over before.
+     */
     @Internal
     public List<Long> findReplicasMissedBy(byte[] content) {
         DecodedWrites decoded = new DecodedWrites();
@@ -173,7 +176,7 @@ public record PNCounter(Shard shard, DotStore writes) {
                     DecodedWrites.ReplicaCount count = decoded.counts.get(replica);
                     return count == null
                             ? !decoded.counts.isEmpty() && shard.context().last(replica) > 0
-                            : count.total.baseline().sequence() > observed.last(replica);
+                            : count.total.baseline().sequence() > observed.last(replica) || count.total.baseline().total() != 0;
                 })
                 .toList();
     }
@@ -416,7 +419,8 @@ public record PNCounter(Shard shard, DotStore writes) {
                 Marker reset = applicableReset();
                 Marker baseline = reset == null ? total.baseline() : reset;
                 long resetAmount = baseline.total();
-                for (Takeover takeover : total.takeovers()) {
+ long settledSequence = baseline.sequence();
+ for (Takeover takeover : total.takeovers()) {
                     Marker seen = resets.get(takeover.replica());
                     boolean isTakeoverUnobserved = reset == null || reset.sequence() < takeover.takeoverSequence();
                     if (isTakeoverUnobserved
@@ -425,9 +429,11 @@ public record PNCounter(Shard shard, DotStore writes) {
                         // The reset may have observed a later total than the one that was taken over.
                         Marker capped = seen.sequence() > takeover.last().sequence() ? takeover.last() : seen;
                         resetAmount += capped.total() - takeover.baseline().total();
+                        // Not the total's own sequence, because a reset in flight may have seen any total since.
+                        settledSequence = Math.max(settledSequence, takeover.takeoverSequence());
                     }
                 }
-                Marker settled = resetAmount == baseline.total() ? baseline : new Marker(sequence, resetAmount);
+                Marker settled = resetAmount == baseline.total() ? baseline : new Marker(settledSequence, resetAmount);
                 return new Total(total.total(), settled, List.of());
             }
 

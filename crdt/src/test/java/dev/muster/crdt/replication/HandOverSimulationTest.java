@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.build.Seeds;
@@ -25,6 +27,13 @@ class HandOverSimulationTest {
     @Tag("chaos")
     void the_result_equals_the_model_for_twenty_thousand_seeds() {
         IntStream.range(0, 20_000).parallel().forEach(seed -> new HandOverSchedule(seed).run());
+    }
+
+    /** A transfer to a retired account, a reset beside a compaction, and a late reset of a total that was split. */
+    @ParameterizedTest
+    @ValueSource(ints = {1138, 4199, 4378})
+    void the_result_equals_the_model_in_rare_schedules(int seed) {
+        new HandOverSchedule(seed).run();
     }
 
     @Test

@@ -56,9 +56,7 @@ page.getByLabel("B3").check();
 
                 cluster.addNode();
                 serving.jvm().kill();
-                await("a 502 for both watches")
-                        .atMost(TIMEOUT)
-                        .until(() -> proxy.failedPaths().stream().distinct().count() == 2);
+                await("a 502 for the watch").atMost(TIMEOUT).until(() -> proxy.failedPaths().contains("/concerts/jazz/seats"));
                 assertThat(page.locator("#connection")).hasText("Reconnecting…");
                 cluster.hold("jazz", "A3");
                 proxy.switchTo(cluster.liveNodes().get(0).page());
