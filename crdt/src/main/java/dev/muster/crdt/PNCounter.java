@@ -176,7 +176,8 @@ public record PNCounter(Shard shard, DotStore writes) {
                     DecodedWrites.ReplicaCount count = decoded.counts.get(replica);
                     return count == null
                             ? !decoded.counts.isEmpty() && shard.context().last(replica) > 0
-                            : count.total.baseline().sequence() > observed.last(replica) || count.total.baseline().total() != 0;
+                            : count.total.baseline().sequence() > observed.last(replica)
+                                    || count.total.baseline().total() != 0;
                 })
                 .toList();
     }
@@ -419,8 +420,8 @@ public record PNCounter(Shard shard, DotStore writes) {
                 Marker reset = applicableReset();
                 Marker baseline = reset == null ? total.baseline() : reset;
                 long resetAmount = baseline.total();
- long settledSequence = baseline.sequence();
- for (Takeover takeover : total.takeovers()) {
+                long settledSequence = baseline.sequence();
+                for (Takeover takeover : total.takeovers()) {
                     Marker seen = resets.get(takeover.replica());
                     boolean isTakeoverUnobserved = reset == null || reset.sequence() < takeover.takeoverSequence();
                     if (isTakeoverUnobserved

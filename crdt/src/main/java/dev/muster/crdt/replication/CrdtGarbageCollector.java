@@ -336,11 +336,16 @@ final class CrdtGarbageCollector {
         return !isFirstMember || atNanos == null || nowNanos - atNanos >= 0;
     }
 
-    /** Returns whether another member retires departed replicas, and has work to do on this key. */
-    boolean mayBeRetiredByOther(Key key) {
+    /**
+     * Returns whether another member retires departed replicas, and may start to work on this key. It takes over a
+     * frozen account of the replica as soon as any member releases it.
+     */
+    boolean mayBeRetiredByOther(Key key, long replica) {
         Shard shard = keyspace.shard(key.shard());
         return !isFirstMember
-                && !retirementDelta(shard, key, departedDots(shard)).isEmpty();
+                && (!retirementDelta(shard, key, departedDots(shard)).isEmpty()
+                        || (key.type() == Key.Type.BOUNDED_COUNTER
+                                && BoundedCounter.in(shard, key).hasAccount(replica)));
     }
 
     private static boolean queryAndCheckConfirmed(

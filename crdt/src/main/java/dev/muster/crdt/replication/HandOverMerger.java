@@ -64,7 +64,7 @@ final class HandOverMerger {
                 && handOver.parts().values().stream()
                         .flatMap(part -> part.counters().stream())
                         .noneMatch(history -> garbageCollector.mayBeRetiredByOther(
-                                history.last().key()));
+                                history.last().key(), handOver.replica()));
     }
 
     private void merge(long nowNanos, HandOver handOver, BiConsumer<Integer, CausalContext> onMerged) {

@@ -108,6 +108,7 @@ final class HandOverSchedule {
         }
         postSome(2);
         write(cluster.all(), 4);
+        endUpgrade();
         for (List<byte[]> chunks : handOvers) {
             HandOver handOver = post(chunks);
             runUntil("merged", () -> handOver.isMergedInto(cluster.all().get(0).store));
@@ -134,6 +135,16 @@ final class HandOverSchedule {
         everyNode.add(node);
         if (isOld) {
             oldNodes.add(node);
+        }
+    }
+
+    /** A hand-over with frozen rights waits for this. All others have had time to be merged beside the old node. */
+    private void endUpgrade() {
+        for (SimulatedCluster.Node old : oldNodes) {
+            handOvers.forEach(this::post);
+            cluster.runFor(5 * SECOND);
+            settle();
+            cluster.crash(old.id.port() - 1000);
         }
     }
 

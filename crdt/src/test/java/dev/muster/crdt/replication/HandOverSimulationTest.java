@@ -1,7 +1,5 @@
 package dev.muster.crdt.replication;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.build.Seeds;
@@ -14,6 +12,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HandOverSimulationTest {
     private static final int FIRST_SEED = Integer.getInteger("muster.crdt.seed", 0);
@@ -29,9 +29,12 @@ class HandOverSimulationTest {
         IntStream.range(0, 20_000).parallel().forEach(seed -> new HandOverSchedule(seed).run());
     }
 
-    /** A transfer to a retired account, a reset beside a compaction, and a late reset of a total that was split. */
+    /**
+     * A transfer to a retired account, a reset beside a compaction, a late reset of a total that was split, and rights
+     * that are reclaimed beside a node of the previous release.
+     */
     @ParameterizedTest
-    @ValueSource(ints = {1138, 4199, 4378})
+    @ValueSource(ints = {1138, 4199, 4378, 7395})
     void the_result_equals_the_model_in_rare_schedules(int seed) {
         new HandOverSchedule(seed).run();
     }
