@@ -347,6 +347,11 @@
           <version>3.11.0</version>
           <configuration>
             <java>
+              <includes>
+                <include>src/main/java/**/*.java</include>
+                <include>src/test/java/**/*.java</include>
+                <include>src/browser-test/java/**/*.java</include>
+              </includes>
               <palantirJavaFormat>
                 <version>${palantir.version}</version>
               </palantirJavaFormat>

@@ -1,12 +1,10 @@
 package dev.muster.samples.demo;
 
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import com.microsoft.playwright.Route;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.muster.runtime.Node;
 import dev.muster.samples.Counter;
@@ -23,6 +21,8 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -101,7 +101,8 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#timeline")).containsText(EVENT);
         assertThat(page.locator("main :is(img, script, iframe), #topics b")).hasCount(0);
         page.waitForCondition(() -> proxy.asked().contains("/console/full/events"));
-        assertThat(proxy.asked()).noneMatch(target -> target.contains(TOKEN) || target.matches(".*\\?(?!type=(Counter)?$).*"));
+        assertThat(proxy.asked())
+                .noneMatch(target -> target.contains(TOKEN) || target.matches(".*\\?(?!type=(Counter)?$).*"));
         assertThat(page.url()).isEqualTo(proxy.address("/console").toString());
 
         page.getByText("Hide user data").click();
@@ -226,10 +227,17 @@ class ConsoleBrowserIT {
                 .collect(Collectors.joining(","));
         String picture = "{'membership':{'run':'a','address':'shop-0.shop:7355','leaseMillis':2000,'threshold':2,"
                 + "'probes':[],'members':[" + members + "]},'ring':{'owners':"
-                + IntStream.range(0, 50).mapToObj(number -> "'shop-" + number + ".shop:7355'").toList()
-                + ",'ownerOfShard':" + IntStream.range(0, 256).mapToObj(shard -> shard * 37 % 50).toList()
-                + ",'entities':" + IntStream.range(0, 256).mapToObj(shard -> shard % 50 == 0 ? 900 : 0).toList() + "}}";
-        page.route("**/picture?*", route -> route.fulfill(new Route.FulfillOptions().setBody(picture.replace('\'', '"'))));
+                + IntStream.range(0, 50)
+                        .mapToObj(number -> "'shop-" + number + ".shop:7355'")
+                        .toList()
+                + ",'ownerOfShard':"
+                + IntStream.range(0, 256).mapToObj(shard -> shard * 37 % 50).toList()
+                + ",'entities':"
+                + IntStream.range(0, 256)
+                        .mapToObj(shard -> shard % 50 == 0 ? 900 : 0)
+                        .toList() + "}}";
+        page.route(
+                "**/picture?*", route -> route.fulfill(new Route.FulfillOptions().setBody(picture.replace('\'', '"'))));
 
         page.locator("[role=tab][value=cluster]").click();
 

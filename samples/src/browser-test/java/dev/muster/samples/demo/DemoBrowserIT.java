@@ -108,12 +108,15 @@ class DemoBrowserIT {
 
         press("Heal");
 
-        assertThat(page.locator("#merge")).hasText("Merged with nothing lost: 0 before the cut + 1 on n1 + 2 on n3 = 3.");
+        assertThat(page.locator("#merge"))
+                .hasText("Merged with nothing lost: 0 before the cut + 1 on n1 + 2 on n3 = 3.");
         awaitBalancedRing("n1", "n2", "n3");
-        assertThat(page.locator("#replicas [data-key=n1] [aria-pressed=true]")).hasText(new String[] {"apple", "plum", "snow"});
+        assertThat(page.locator("#replicas [data-key=n1] [aria-pressed=true]"))
+                .hasText(new String[] {"apple", "plum", "snow"});
         for (String name : List.of("n1", "n2", "n3")) {
             DemoState state = stateOf(name);
-            assertThat(List.of(state.clicks(), state.fruit(), state.weather())).containsExactly(3L, List.of("apple", "plum"), "snow");
+            assertThat(List.of(state.clicks(), state.fruit(), state.weather()))
+                    .containsExactly(3L, List.of("apple", "plum"), "snow");
         }
         screenshot("merged");
         assertThat(CHROMIUM.complaints()).isEmpty();
@@ -123,8 +126,11 @@ class DemoBrowserIT {
     void a_paused_node_is_removed_and_returns_on_a_dark_phone_without_motion_or_a_mouse() throws Exception {
         Object light = page.evaluate("getComputedStyle(document.body).backgroundColor");
         page.setViewportSize(320, 640);
-        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK).setReducedMotion(ReducedMotion.REDUCE));
-        for (int tabs = 0; tabs < 30 && !(boolean) button("Pause n2").evaluate("one => one === document.activeElement"); tabs++) {
+        page.emulateMedia(
+                new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK).setReducedMotion(ReducedMotion.REDUCE));
+        for (int tabs = 0;
+                tabs < 30 && !(boolean) button("Pause n2").evaluate("one => one === document.activeElement");
+                tabs++) {
             page.keyboard().press("Tab");
         }
 
@@ -137,7 +143,8 @@ class DemoBrowserIT {
         assertThat(page.locator("#probes")).containsText("acks");
         assertThat(page.evaluate("document.getAnimations().length")).isEqualTo(0);
         assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
-        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor")).isNotEqualTo(light);
+        assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor"))
+                .isNotEqualTo(light);
         assertThat(button("Resume n2")).isFocused();
         screenshot("paused-phone");
         long pausedPid = demo.process("n2").pid();
@@ -183,7 +190,9 @@ class DemoBrowserIT {
         for (JsonNode owner : ring.get("ownerOfShard")) {
             String address = ring.at("/owners/" + owner.asInt()).asText();
             owners.add(demo.cluster.allNodes().stream()
-                    .filter(node -> node.addresses().filter(up -> up.cluster().equals(address)).isPresent())
+                    .filter(node -> node.addresses()
+                            .filter(up -> up.cluster().equals(address))
+                            .isPresent())
                     .map(DemoNodeProcess::name)
                     .findFirst()
                     .orElse(""));
@@ -192,12 +201,15 @@ class DemoBrowserIT {
     }
 
     private static long countChanges(List<String> before, List<String> after) {
-        return IntStream.range(0, before.size()).filter(shard -> !before.get(shard).equals(after.get(shard))).count();
+        return IntStream.range(0, before.size())
+                .filter(shard -> !before.get(shard).equals(after.get(shard)))
+                .count();
     }
 
     private JsonNode pictureOf(String name) throws Exception {
         URI address = demo.process(name).addresses().orElseThrow().page().resolve("/console/picture?type=Counter");
-        return new ObjectMapper().readTree(page.request().get(address.toString()).body());
+        return new ObjectMapper()
+                .readTree(page.request().get(address.toString()).body());
     }
 
     private DemoState stateOf(String name) throws InterruptedException {
@@ -209,7 +221,8 @@ class DemoBrowserIT {
     }
 
     private Locator button(String name) {
-        return page.getByRole(AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+        return page.getByRole(
+                AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
     }
 
     private void press(String name) {
@@ -217,6 +230,8 @@ class DemoBrowserIT {
     }
 
     private void screenshot(String stage) {
-        page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "demo-" + stage + ".png")).setFullPage(true));
+        page.screenshot(new Page.ScreenshotOptions()
+                .setPath(Path.of("target", "demo-" + stage + ".png"))
+                .setFullPage(true));
     }
 }

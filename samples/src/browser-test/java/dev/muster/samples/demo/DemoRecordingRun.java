@@ -30,7 +30,8 @@ class DemoRecordingRun {
             page.mouse().move(0, 0);
             long startNanos = System.nanoTime();
             for (long millis = 0; !page.locator("#tour").textContent().startsWith("Play"); ) {
-                page.screenshot(new Page.ScreenshotOptions().setPath(FRAMES.resolve(String.format("%07d.png", millis))));
+                page.screenshot(
+                        new Page.ScreenshotOptions().setPath(FRAMES.resolve(String.format("%07d.png", millis))));
                 page.waitForTimeout(Math.max(1, millis + FRAME_MILLIS - (System.nanoTime() - startNanos) / 1_000_000));
                 millis = (System.nanoTime() - startNanos) / 1_000_000;
             }

@@ -10,7 +10,8 @@ final class RunningDemo implements AutoCloseable {
     private final WebServer server;
 
     RunningDemo(Path folder) throws Exception {
-        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, DemoControls.NODE_FLAGS);
+        cluster = new DemoCluster(
+                folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, DemoControls.NODE_FLAGS);
         cluster.startInitialNodes();
         server = ControlServer.start(new DemoControls(cluster, System.out));
     }
@@ -20,7 +21,10 @@ final class RunningDemo implements AutoCloseable {
     }
 
     DemoNodeProcess process(String name) {
-        return cluster.allNodes().stream().filter(node -> node.name().equals(name)).findFirst().orElseThrow();
+        return cluster.allNodes().stream()
+                .filter(node -> node.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Override

@@ -43,7 +43,7 @@ class WatchBrowserIT {
                 page.getByText("Deposit $100").click();
                 assertThat(page.locator("#message")).hasText("Deposited $100.");
                 assertThat(page.locator("#balance")).hasText("$100.00");
-page.getByLabel("B3").check();
+                page.getByLabel("B3").check();
                 page.getByText("Hold seats").click();
                 assertThat(page.locator("#order")).hasText("Held for ten minutes");
                 assertThat(cluster.findOwner("jazz")).contains(owner);
@@ -56,7 +56,9 @@ page.getByLabel("B3").check();
 
                 cluster.addNode();
                 serving.jvm().kill();
-                await("a 502 for the watch").atMost(TIMEOUT).until(() -> proxy.failedPaths().contains("/concerts/jazz/seats"));
+                await("a 502 for the watch")
+                        .atMost(TIMEOUT)
+                        .until(() -> proxy.failedPaths().contains("/concerts/jazz/seats"));
                 assertThat(page.locator("#connection")).hasText("Reconnecting…");
                 cluster.hold("jazz", "A3");
                 proxy.switchTo(cluster.liveNodes().get(0).page());
@@ -95,7 +97,7 @@ page.getByLabel("B3").check();
     @Test
     void a_hold_survives_a_reload_and_can_be_released(@TempDir Path directory) throws Exception {
         try (ShopCluster cluster = new ShopCluster(directory)) {
-cluster.addNode();
+            cluster.addNode();
             Page page = CHROMIUM.open(cluster.liveNodes().get(0).page());
             page.setViewportSize(320, 640);
             page.getByText("Deposit $100").click();
@@ -116,7 +118,8 @@ cluster.addNode();
             assertThat(page.locator("#order")).containsText("you released the seats");
             assertThat(page.getByLabel("C2")).isEnabled();
             assertThat(page.getByText("Hold seats")).isEnabled();
-            page.navigate(cluster.liveNodes().get(0).page().resolve("/orders.html").toString());
+            page.navigate(
+                    cluster.liveNodes().get(0).page().resolve("/orders.html").toString());
             assertThat(page.locator("tr.canceled").boundingBox().height).isLessThan(100);
             assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
             page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "orders-phone.png")));
@@ -151,13 +154,10 @@ cluster.addNode();
 
                 DemoNodeProcess replacement = cluster.addNode();
                 serving.kill();
-                await("a 502 for the state")
-                        .pollInSameThread()
-                        .atMost(TIMEOUT)
-                        .until(() -> {
-                            page.title(); // Playwright runs the route handler only during a call.
-                            return proxy.failedPaths().contains("/api/state");
-                        });
+                await("a 502 for the state").pollInSameThread().atMost(TIMEOUT).until(() -> {
+                    page.title(); // Playwright runs the route handler only during a call.
+                    return proxy.failedPaths().contains("/api/state");
+                });
                 proxy.switchTo(replacement.startupFuture().join().page());
 
                 assertThat(page.locator("#nodes a[href]")).hasText(replacement.name());
