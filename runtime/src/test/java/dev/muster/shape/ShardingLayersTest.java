@@ -50,7 +50,7 @@ class ShardingLayersTest {
             cluster.routing:         spi.WorkflowStart
             bridge:                  foundation.* spi core.* limit workflow.* cluster.*
             bridge.startup:          foundation.* core.* limit workflow.* cluster.* bridge
-            testkit.simulation:      foundation.* core.* limit workflow.* cluster.routing bridge
+            testkit.simulation:      foundation.* core.* limit workflow.* cluster.release cluster.routing bridge
             testkit:                 foundation.* spi core.* workflow testkit.simulation
             """);
 

@@ -158,8 +158,9 @@ public abstract class Entity<E extends Entity<E>> {
      * downcastRequest(Credit.class, FirstCredit.class, credit -> new FirstCredit(credit.cents() / 100));
      * }</pre>
      *
-     * <p>Without a downcast, a request whose handler would store such a message or reminder waits until the rollout is
-     * over. Requests sent with {@code ask} and {@code tell} are not converted.
+     * <p>The downcast applies only to a request that the upcast gives back unchanged. For any other, and without a
+     * downcast, the handler that would store the message or reminder waits until the rollout is over. Requests sent
+     * with {@code ask} and {@code tell} are not converted.
      *
      * @param currentType the current version of the request
      * @param oldType the version that the previous release reads

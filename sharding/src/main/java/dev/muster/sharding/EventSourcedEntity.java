@@ -146,9 +146,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * downcast(Added.class, FirstAdded.class, added -> new FirstAdded(added.by()));
      * }</pre>
      *
-     * <p>Without a downcast, a request that would store such an event is retried until the rollout is over or the
-     * request times out. Its handler runs on every attempt, but its messages, timers and pipes take effect only when
-     * the event is stored.
+     * <p>The downcast applies only to an event that the upcast gives back unchanged. For any other, and without a
+     * downcast, the request is retried until the rollout is over or the request times out. Its handler runs on every
+     * attempt, but its messages, timers and pipes take effect only when the event is stored.
      *
      * @param currentType the current version of the event
      * @param oldType the version that the previous release reads

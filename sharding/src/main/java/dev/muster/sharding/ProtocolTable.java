@@ -85,8 +85,8 @@ public final class ProtocolTable {
 
     /**
      * Asserts that the release described in {@code file} can read everything that this release stores once the rollout
-     * is complete, so that a rollback remains possible. While nodes of both releases are running, a rollback is always
-     * possible. The file is used as in {@link #requireRollout}.
+     * is complete, and can change it without losing a new component, so that a rollback remains possible. While nodes
+     * of both releases are running, a rollback is always possible. The file is used as in {@link #requireRollout}.
      *
      * @param file the protocol of the previous release
      * @throws AssertionError if a rollback would be impossible; the message lists each problem

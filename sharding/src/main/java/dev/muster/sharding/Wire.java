@@ -41,8 +41,9 @@ public @interface Wire {
 
     /**
      * Returns the wire names of former components of this record whose stored values are to be ignored. A stored record
-     * that loses one component and gains another needs this declaration, because the change could also be a rename.
-     * The default is none. It has no effect on a component.
+     * that loses one component and gains another needs this declaration, because the change could also be a rename. So
+     * does a release that gives up the values which a withdrawn release has stored. The default is none. It has no
+     * effect on a component.
      *
      * <pre>{@code
      * @Wire(dropped = "note") record Deposited(long cents, Instant at) {}

@@ -353,8 +353,9 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
 
     private static String unwritableResultReason(SagaProgress progress) {
         return "the result of [" + progress.step()
-                + "] has not been written in several attempts; either the store fails"
-                + " the write, or another release that is still running cannot read the new plan";
+                + "] has not been written in several attempts; either the store fails the write, or another release that"
+                + " is still running cannot read the new plan, or the new plan would lose a value of a newer release."
+                + " In the last case, deploy that release again, or declare the component that the log names as dropped";
     }
 
     /** Postpones a reply if its step does not exist in this release. */

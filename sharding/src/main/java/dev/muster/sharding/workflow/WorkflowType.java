@@ -1,6 +1,8 @@
 package dev.muster.sharding.workflow;
 
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.foundation.codec.ProcessType;
@@ -30,6 +32,13 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
         return schema.hasRequest(START_REQUEST);
     }
 
+    /** Returns whether a protocol line is one that every workflow has. That of the start counts as the plan's. */
+    public static boolean isBuiltInLine(String line) {
+        String subject = EntitySchema.subjectOf(line);
+        return line.endsWith(" state Workflow.Run")
+                || (subject.contains(" Workflow.") && !subject.endsWith(" " + START_REQUEST));
+    }
+
     /** Returns whether a schema is from a version of Muster that stores loops, branches and children. */
     static boolean supportsGraphs(EntitySchema schema) {
         return schema.hasRecord("Workflow.Flow");
@@ -38,6 +47,14 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
     @Override
     public JavaType stateType() {
         return WireCodec.typeFactory().constructParametricType(WorkflowState.class, planTypeOf(workflowClass));
+    }
+
+    /** The first change of a plan is stored beside the initial one, which it continues. */
+    @Override
+    public void alignStoredState(JsonNode stored, JsonNode next) {
+        if (stored instanceof ObjectNode state && !stored.hasNonNull("changed") && next.hasNonNull("changed")) {
+            state.set("changed", state.get("plan"));
+        }
     }
 
     @Override

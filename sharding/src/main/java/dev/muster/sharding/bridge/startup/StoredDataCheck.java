@@ -119,9 +119,8 @@ public final class StoredDataCheck {
             if (!(snapshot.snapshot() instanceof StoredState stored)) {
                 return false;
             }
-            Object fingerprint = snapshot.metadata().metadata().getOrElse(() -> null);
-            SnapshotSchema.Usability usability = protocol.snapshotSchema()
-                    .usabilityOf(stored.state(), fingerprint == null ? null : fingerprint.toString());
+            SnapshotSchema.Usability usability =
+                    protocol.snapshotSchema().usabilityOf(stored.state(), TypeStorage.fingerprintOf(snapshot));
             return usability == SnapshotSchema.Usability.USABLE
                     || usability == SnapshotSchema.Usability.USABLE_AFTER_UPCAST;
         }

@@ -3,9 +3,12 @@ package dev.muster.sharding.cluster.release;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.foundation.codec.OtherRelease;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
+import dev.muster.sharding.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -75,20 +78,23 @@ public record ReleaseContract(
      *     store
      * @param abortedLines the same for each release that joined, but never became the contract's release
      * @param hasOtherRelease whether a release with a different schema has joined since the contract was settled
+     * @param newerComponents the names of the stored components that the contract's release lacks and must keep
      */
     public record TypeContract(
             List<String> currentLines,
             List<List<String>> legacyLines,
             List<List<String>> abortedLines,
-            boolean hasOtherRelease) {
+            boolean hasOtherRelease,
+            SortedSet<String> newerComponents) {
         public TypeContract {
             currentLines = List.copyOf(currentLines);
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
+            newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
         TypeContract(List<String> lines) {
-            this(lines, List.of(), List.of(), false);
+            this(lines, List.of(), List.of(), false, new TreeSet<>());
         }
 
         TypeContract withAborted(List<String> stored) {
@@ -99,24 +105,24 @@ public record ReleaseContract(
             }
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
-            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(currentLines, legacyLines, abortedLines, true);
+            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents);
         }
 
         /** Returns the entry that replaces this one once all members have the given protocol lines. */
-        TypeContract settleTo(List<String> lines) {
+        TypeContract settleTo(List<String> lines, SortedSet<String> newer) {
             if (currentLines.equals(lines)) {
-                return new TypeContract(currentLines, legacyLines, abortedLines, false);
+                return new TypeContract(currentLines, legacyLines, abortedLines, false, newer);
             }
             List<String> stored = storedLines(currentLines);
             List<List<String>> all = new ArrayList<>(legacyLines);
             if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
                 all.add(stored);
             }
-            return new TypeContract(lines, all, abortedLines, false);
+            return new TypeContract(lines, all, abortedLines, false, newer);
         }
 
         private static List<String> storedLines(List<String> lines) {
@@ -149,10 +155,48 @@ public record ReleaseContract(
 
     /** Returns what any release may have stored that a release with these protocols would not read whole. */
     public List<DataRisk> findRisks(Collection<TypeProtocol> protocols) {
-        return findRisksFrom(
+        List<DataRisk> risks = new ArrayList<>(findRisksFrom(
                 protocols,
                 type -> Stream.of(type.legacyLines(), type.abortedLines(), joinedReleases.values())
-                        .flatMap(Collection::stream));
+                        .flatMap(Collection::stream)));
+        protocols.forEach(protocol -> risks.addAll(findRollbackRisks(protocol.schema())));
+        return risks;
+    }
+
+    /**
+     * Returns the newer components of the contract's release that are in elements. The reader could not change such an
+     * element without losing them, so it is refused if they have values.
+     */
+    private List<DataRisk> findRollbackRisks(EntitySchema reader) {
+        SortedSet<UnreadComponent> unread = readerSchema(reader.typeName())
+                .map(current -> SchemaComparison.findOverlap(current, reader).unread())
+                .orElseGet(TreeSet::new);
+        return unread.stream()
+                .filter(component -> reader.isInElementOfState(component.recordName()))
+                .filter(component -> componentHistory(reader).newer().contains(component))
+                .map(component -> DataRisk.ofNewerComponent(reader.typeName(), component))
+                .toList();
+    }
+
+    /** Returns which of the stored components that a release lacks it has removed, and which a newer one has added. */
+    public ComponentHistory componentHistory(EntitySchema reader) {
+        String name = reader.typeName();
+        TypeContract type = types.get(name);
+        if (type == null) {
+            return ComponentHistory.EMPTY;
+        }
+        List<EntitySchema> current = readerSchema(name).stream().toList();
+        List<EntitySchema> joined = joinedSchemas(name, hash -> true);
+        return ComponentHistory.of(
+                reader,
+                concat(schemasIn(type.legacyLines().stream(), name), current),
+                concat(schemasIn(type.abortedLines().stream(), name), joined),
+                concat(current, joined),
+                type.newerComponents());
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /** Returns the likely risks in what the contract's release and the given members may store from now on. */
@@ -260,20 +304,25 @@ public record ReleaseContract(
                         protocol.name(),
                         protocol.schema().lines()))
                 .map(type -> protocol.name() + " is new, and looks like " + type.getKey()
-                        + ", whose entities are stored and would not be found; if it was renamed, write @Wire(\""
+                        + ", whose stored entities would not be found; if it was renamed, write @Wire(\""
                         + type.getKey() + "\") on the class; if not, write @Wire(\"" + protocol.name() + "\") there")
                 .findFirst();
     }
 
     private static boolean isSimilar(String name, List<String> lines, String otherName, List<String> otherLines) {
-        Set<String> common = stripTypeName(name, lines);
-        common.retainAll(stripTypeName(otherName, otherLines));
-        return common.size() >= RENAME_SIMILARITY_THRESHOLD * Math.min(lines.size(), otherLines.size());
+        Set<String> common = applicationLines(name, lines);
+        Set<String> others = applicationLines(otherName, otherLines);
+        int fewerLines = Math.min(common.size(), others.size());
+        common.retainAll(others);
+        return common.size() >= RENAME_SIMILARITY_THRESHOLD * fewerLines;
     }
 
-    private static Set<String> stripTypeName(String typeName, List<String> lines) {
-        return new HashSet<>(
-                lines.stream().map(line -> line.substring(typeName.length())).toList());
+    /** Leaves out the type's name, and the lines that Muster contributes, which make all workflows look alike. */
+    private static Set<String> applicationLines(String typeName, List<String> lines) {
+        return new HashSet<>(lines.stream()
+                .filter(line -> !WorkflowType.isBuiltInLine(line))
+                .map(line -> line.substring(typeName.length()))
+                .toList());
     }
 
     /**
@@ -386,10 +435,12 @@ public record ReleaseContract(
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
         for (TypeProtocol protocol : persistentOnly(protocols)) {
             List<String> lines = protocol.schema().lines();
+            SortedSet<String> newer = new TreeSet<>();
+            componentHistory(protocol.schema()).newer().forEach(component -> newer.add(component.name()));
             next.compute(
                     protocol.name(),
                     (name, typeContract) ->
-                            typeContract == null ? new TypeContract(lines) : typeContract.settleTo(lines));
+                            typeContract == null ? new TypeContract(lines) : typeContract.settleTo(lines, newer));
         }
         joinedReleases
                 .values()
@@ -425,6 +476,7 @@ public record ReleaseContract(
      *   <li>a number n for a line of the n-th legacy schema
      *   <li>{@code ~} and a number n for a line of the n-th aborted schema
      *   <li>{@code ?} for a type that a release with a different schema has joined
+     *   <li>{@code !} for a type and one of its newer components
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
@@ -437,6 +489,7 @@ public record ReleaseContract(
             typeContract.currentLines().forEach(line -> text.add("= " + line));
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
+            typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));
             if (typeContract.hasOtherRelease()) {
                 text.add("? " + type.getKey());
             }
@@ -463,6 +516,7 @@ public record ReleaseContract(
         SortedMap<String, SortedMap<Integer, List<String>>> legacyLines = new TreeMap<>();
         SortedMap<String, SortedMap<Integer, List<String>>> abortedLines = new TreeMap<>();
         Set<String> typesWithOtherRelease = new HashSet<>();
+        SortedMap<String, SortedSet<String>> newerComponents = new TreeMap<>();
         SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
         SortedSet<String> absentTypes = new TreeSet<>();
         SortedMap<String, List<String>> joinedReleases = new TreeMap<>();
@@ -477,6 +531,10 @@ public record ReleaseContract(
                         .add(rest);
             } else if (marker.equals("?")) {
                 typesWithOtherRelease.add(typeName);
+            } else if (marker.equals("!")) {
+                newerComponents
+                        .computeIfAbsent(typeName, name -> new TreeSet<>())
+                        .add(rest.substring(typeName.length() + 1));
             } else if (marker.equals("-")) {
                 absentTypes.add(typeName);
             } else if (marker.startsWith("+")) {
@@ -503,7 +561,8 @@ public record ReleaseContract(
                         new ArrayList<>(abortedLines
                                 .getOrDefault(name, Collections.emptySortedMap())
                                 .values()),
-                        typesWithOtherRelease.contains(name))));
+                        typesWithOtherRelease.contains(name),
+                        newerComponents.getOrDefault(name, new TreeSet<>()))));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
     }
 }

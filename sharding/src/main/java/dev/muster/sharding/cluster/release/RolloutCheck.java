@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.Incompatibility;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
@@ -45,7 +46,6 @@ public final class RolloutCheck {
                         .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
                         .forEach(incompatibilities::add);
                 incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
-                problems.addAll(findMissingDowncasts(previous, protocol));
             }
         }
         return List.copyOf(problems);
@@ -59,7 +59,7 @@ public final class RolloutCheck {
     static List<String> findMissingDowncasts(EntitySchema previous, TypeProtocol protocol) {
         return protocol.findVersionsWithoutDowncast(previous).stream()
                 .map(name -> protocol.name() + ": members of the previous release cannot read the new version of "
-                        + name + ", so requests that store it fail until the rollout is over; declare downcast(...) "
+                        + name + ", so requests that store it wait until the rollout is over; declare downcast(...) "
                         + "or downcastState(...) to store it in the old version until then")
                 .toList();
     }
@@ -77,6 +77,12 @@ public final class RolloutCheck {
             if (previous != null) {
                 new SchemaComparison(protocol.schema(), previous, name -> true)
                         .compareStoredData()
+                        .forEach(incompatibility ->
+                                problems.add(protocol.name() + ": " + incompatibility.description()));
+                SchemaComparison.findOverlap(protocol.schema(), previous).unread().stream()
+                        .filter(component -> previous.isInElementOfState(component.recordName()))
+                        .map(component -> DataRisk.ofNewerComponent(protocol.name(), component)
+                                .incompatibility())
                         .forEach(incompatibility ->
                                 problems.add(protocol.name() + ": " + incompatibility.description()));
             }

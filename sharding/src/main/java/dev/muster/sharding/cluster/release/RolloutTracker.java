@@ -12,7 +12,9 @@ import java.time.Duration;
  */
 @Pure
 final class RolloutTracker {
-    /** How long a release that was rolled back can return and still find the data that it stored. */
+    /**
+     * How long a release that was rolled back finds its snapshots when it returns. Its components are kept for good.
+     */
     static final Duration ROLLBACK_GRACE_PERIOD = Duration.ofHours(1);
 
     /** How long to wait for a member of the old release that died to be restarted. */

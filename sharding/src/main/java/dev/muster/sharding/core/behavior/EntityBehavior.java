@@ -497,7 +497,7 @@ public final class EntityBehavior {
     }
 
     /** Replaces the next state with the state as it will be read back from the store. */
-    public void replacePendingState(Object next) {
+    private void replacePendingState(Object next) {
         pendingWrite = requirePendingWrite().withNextState(next);
     }
 

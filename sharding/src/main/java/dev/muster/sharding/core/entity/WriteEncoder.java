@@ -49,20 +49,15 @@ final class WriteEncoder {
         }
         EntityBehavior behavior = instance.behavior();
         if (effect instanceof BehaviorOutput.Persist persist) {
-            List<Object> events = rollout.roundTripEvents(protocol, persist.events());
-            List<Object> toApply =
-                    events.equals(persist.events()) ? protocol.detachFromState(persist.events()) : events;
+            List<Object> toApply = protocol.detachFromState(persist.events());
             return storage.persist(
-                    events, () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, toApply));
+                    persist.events(),
+                    () -> prepareDeliveryChanges(typeContext, instance, observation, isFromCaller, toApply));
         }
         if (effect instanceof BehaviorOutput.Save save) {
             ReleaseGate.checkState(typeContext, save.state());
-            Object state = rollout.roundTripState(protocol, save.state());
-            if (!state.equals(save.state())) {
-                behavior.replacePendingState(state);
-            }
             return storage.save(
-                    state, () -> prepareFullDeliveryState(typeContext, instance, observation, isFromCaller));
+                    save.state(), () -> prepareFullDeliveryState(typeContext, instance, observation, isFromCaller));
         }
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
             return protocol.isDurable()

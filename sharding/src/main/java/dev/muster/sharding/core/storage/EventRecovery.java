@@ -143,13 +143,16 @@ final class EventRecovery implements PagedReplay.Listener {
     }
 
     /**
-     * Ignores the second slot if the snapshot in the first can be used as is. Fails the recovery if the second is
-     * needed but could not be loaded.
+     * Ignores a whole snapshot in the second slot if the one in the first can be used as is. Fails the recovery if the
+     * second is needed but could not be loaded.
      */
     private List<Candidate> evaluate(List<String> snapshotIds, List<SelectedSnapshot> found) {
         List<Candidate> candidates = new ArrayList<>();
         for (SelectedSnapshot snapshot : found) {
-            if (isSecondAttempt || candidates.isEmpty() || candidates.get(0).usability() != Usability.USABLE) {
+            if (isSecondAttempt
+                    || candidates.isEmpty()
+                    || candidates.get(0).usability() != Usability.USABLE
+                    || TypeStorage.isPartial(snapshot)) {
                 if (snapshot.snapshot() instanceof UnloadableSnapshot unloadable) {
                     fail(unloadable.cause());
                     break;
@@ -211,6 +214,7 @@ final class EventRecovery implements PagedReplay.Listener {
         try {
             if (stored instanceof StoredEvent event) {
                 instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
+                storage.snapshots().onReplayed(event.event());
             } else if (stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
             }

@@ -28,13 +28,24 @@ record RecoveryPlan(
      *
      * @param state the state, converted to the current schema; null if the snapshot is unusable
      * @param deliveryState the delivery state stored with it
+     * @param coverage whether the state has everything that was stored up to its sequence number
      */
     record Candidate(
             SnapshotSlot slot,
             long sequenceNr,
             Usability usability,
             @Nullable Object state,
-            DeliveryRecord deliveryState) {}
+            DeliveryRecord deliveryState,
+            Coverage coverage) {}
+
+    /** How much of the entity's data the state from a snapshot has. */
+    enum Coverage {
+        WHOLE,
+        /** The snapshot is whole, but this release lacks some of its components. */
+        PARTLY_READ,
+        /** The snapshot was computed without the components of a newer release. */
+        PARTIAL
+    }
 
     /**
      * Chooses among the snapshots that were found.

@@ -4,7 +4,10 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +15,12 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe. */
+/**
+ * Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe.
+ *
+ * <p>A state is <em>partial</em> if recovery has ignored a value of a newer release. Its snapshots are marked, so that
+ * only this release uses them, and they replace nothing that the newer release needs to compute the whole state.
+ */
 final class SnapshotWriter {
     private static final Logger LOG = OneLineLogger.of(SnapshotWriter.class);
 
@@ -39,6 +47,11 @@ final class SnapshotWriter {
 
     private long erasedAtNr;
 
+    private boolean isPartial;
+
+    /** The slot in which a partial snapshot does not replace the whole one that recovery has started from. */
+    private SnapshotSlot partialSlot = SnapshotSlot.FIRST;
+
     SnapshotWriter(EventStorage storage) {
         this.storage = storage;
     }
@@ -59,9 +72,42 @@ final class SnapshotWriter {
         lastSnapshot = null;
         deferredDeletion = null;
         sinceSnapshot.reset();
+        isPartial = false;
+        partialSlot = start == null
+                ? slot
+                : start.coverage() == Coverage.PARTIAL
+                        ? start.slot()
+                        : start.slot().other();
+        if (start != null && start.coverage() != Coverage.WHOLE) {
+            markPartial(start.coverage() == Coverage.PARTLY_READ ? "a component of its snapshot" : null);
+        }
     }
 
-    /** Returns the sequence number of the last erasure, or 0 if there was none or an earlier release saved the snapshot. */
+    /** Notes an event that recovery has applied. */
+    void onReplayed(EncodedValue event) {
+        if (!isPartial) {
+            storage.type()
+                    .rollout()
+                    .findIgnoredInEvent(storage.type().protocol(), event)
+                    .ifPresent(
+                            ignored -> markPartial("the component " + ignored.name() + " of " + ignored.recordName()));
+        }
+    }
+
+    private void markPartial(@Nullable String ignored) {
+        isPartial = true;
+        slot = partialSlot;
+        if (ignored != null && !storage.type().rollout().isInProgress()) {
+            LOG.warn(
+                    "[{}] ignores {}, which another release has stored, and keeps all events for that release. Deploy it again, or declare the component as dropped with @Wire",
+                    label(),
+                    ignored);
+        }
+    }
+
+    /**
+     * Returns the sequence number of the last erasure, or 0 if there was none or an earlier release saved the snapshot.
+     */
     long erasedAtNr() {
         return erasedAtNr;
     }
@@ -70,6 +116,7 @@ final class SnapshotWriter {
     void startGeneration(long sequenceNr) {
         eventCounter = new EventCounter(keptEvents(), sequenceNr);
         erasedAtNr = sequenceNr;
+        isPartial = false;
         sinceSnapshot.reset();
     }
 
@@ -116,8 +163,9 @@ final class SnapshotWriter {
             hasForeignSnapshots = true;
         }
         long deletableTo = counter().deletableUpTo();
+        SnapshotSchema schema = storage.type().protocol().snapshotSchema();
         SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
-                .withMetadata(storage.type().protocol().snapshotSchema().fingerprint());
+                .withMetadata(isPartial ? schema.partialFingerprint() : schema.fingerprint());
         lastSnapshot = metadata;
         storage.whenComplete(
                 storage.session().saveSnapshot(metadata, snapshot),
@@ -177,7 +225,7 @@ final class SnapshotWriter {
 
     /** Snapshots with other schemas are kept during a rollout, because the other release needs them. */
     private void deleteForeignSnapshots() {
-        if (hasForeignSnapshots && !storage.type().rollout().isInProgress()) {
+        if (hasForeignSnapshots && !isNeededByOtherRelease()) {
             hasForeignSnapshots = false;
             logFailedDeletion(storage.session().deleteSnapshots(idOf(slot.other()), Long.MAX_VALUE));
         }
@@ -190,9 +238,7 @@ final class SnapshotWriter {
      */
     private void deleteEventsIfDue(long deletableTo) {
         long to = EntityGenerations.adjustDeletionLimit(deletableTo);
-        if (to > 0
-                && to - deletedUpTo >= keptEvents() / 10
-                && !storage.type().rollout().isInProgress()) {
+        if (to > 0 && to - deletedUpTo >= keptEvents() / 10 && !isNeededByOtherRelease()) {
             deletedUpTo = to;
             storage.whenComplete(
                     storage.session().deleteTo(to),
@@ -212,7 +258,12 @@ final class SnapshotWriter {
     }
 
     private boolean shouldReturnToFirstSlot() {
-        return slot != SnapshotSlot.FIRST && !storage.type().rollout().isInProgress();
+        return slot != SnapshotSlot.FIRST && !isNeededByOtherRelease();
+    }
+
+    /** Returns whether another release may need the events, or the snapshots in the other slot. */
+    private boolean isNeededByOtherRelease() {
+        return isPartial || storage.type().rollout().isInProgress();
     }
 
     private String idOf(SnapshotSlot snapshotSlot) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
@@ -8,7 +9,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.PreservedComponents;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Stores an entity's whole state as a durable state. Each write carries the fence and the previous revision plus one,
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * {@link PatchLog} instead.
  */
 final class StateStorage implements EntityStorage {
+    private static final Logger LOG = OneLineLogger.of(StateStorage.class);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -44,11 +47,10 @@ final class StateStorage implements EntityStorage {
 
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
-    /**
-     * The fields of the recovered state that only another release knows. They are copied into every state that this
-     * node stores during a rollout.
-     */
-    private PreservedComponents keptComponents = PreservedComponents.NONE;
+    /** The stored state, as long as it may have components that this release lacks and must keep. */
+    private @Nullable EncodedValue storedWithUnknown;
+
+    private boolean hasLoggedRefusal;
 
     StateStorage(Client entity, TypeStorage type, SystemStore system, Platform platform) {
         this.platform = platform;
@@ -83,13 +85,30 @@ final class StateStorage implements EntityStorage {
     @Override
     public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
-        StoredState stored = new StoredState(
-                type.rollout().isInProgress() ? keptComponents.mergeInto(encoded) : encoded, deliveryState.get());
+        EncodedValue merged = keepUnknownComponents(encoded);
+        StoredState stored = new StoredState(merged == null ? encoded : merged, deliveryState.get());
+        Supplier<CompletableFuture<?>> write = () -> {
+            storedWithUnknown = merged;
+            return write(state, stored);
+        };
         return new EncodedWrite(
                 stored.state().cbor().size(),
-                () -> reportWhenComplete(type.rollout()
-                        .narrowerReaders()
-                        .startWrite(() -> Stream.of(stored.state()), () -> write(state, stored))));
+                () -> reportWhenComplete(
+                        type.rollout().narrowerReaders().startWrite(() -> Stream.of(stored.state()), write)));
+    }
+
+    private @Nullable EncodedValue keepUnknownComponents(EncodedValue next) {
+        try {
+            return storedWithUnknown == null
+                    ? null
+                    : type.rollout().keepUnknownComponents(type.protocol(), storedWithUnknown, next);
+        } catch (ReleaseMismatchException refused) {
+            if (!hasLoggedRefusal) {
+                hasLoggedRefusal = true;
+                LOG.warn("[{}] cannot store a change, because {}", entity.label(), refused.getMessage());
+            }
+            throw refused;
+        }
     }
 
     /**
@@ -98,6 +117,7 @@ final class StateStorage implements EntityStorage {
      */
     @Override
     public void erase() {
+        storedWithUnknown = null;
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
@@ -203,9 +223,7 @@ final class StateStorage implements EntityStorage {
     }
 
     private void decodeInto(Instance instance, StoredState stored) {
-        keptComponents = type.rollout().isInProgress()
-                ? type.protocol().extractPreservedComponents(stored.state())
-                : PreservedComponents.NONE;
+        storedWithUnknown = type.rollout().mayHaveUnknownComponents() ? stored.state() : null;
         Object state = type.protocol().decodeState(stored.state());
         setLastState(state, stored);
         instance.behavior().restoreState(state);

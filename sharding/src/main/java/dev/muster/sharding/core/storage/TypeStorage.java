@@ -5,7 +5,9 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
@@ -15,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.SelectedSnapshot;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The persistence configuration of one entity type, and the factory for the storage of its instances.
@@ -74,16 +77,29 @@ public record TypeStorage(
             SnapshotSlot slot, SelectedSnapshot snapshot, Consumer<UnserializableMessage> onUnreadable) {
         long sequenceNr = snapshot.metadata().sequenceNr();
         if (snapshot.snapshot() instanceof StoredState stored) {
-            Object marker = snapshot.metadata().metadata().getOrElse(() -> null);
-            Usability usability =
-                    protocol.snapshotSchema().usabilityOf(stored.state(), marker == null ? null : marker.toString());
+            Usability usability = protocol.snapshotSchema().usabilityOf(stored.state(), fingerprintOf(snapshot));
             try {
                 Object state = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
-                return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState());
+                boolean isPartlyRead = usability == Usability.ONLY_IF_EVENTS_DELETED
+                        && RolloutGuard.findIgnoredInSnapshot(protocol, stored.state())
+                                .isPresent();
+                Coverage coverage =
+                        isPartial(snapshot) ? Coverage.PARTIAL : isPartlyRead ? Coverage.PARTLY_READ : Coverage.WHOLE;
+                return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState(), coverage);
             } catch (UnserializableMessage failure) {
                 onUnreadable.accept(failure);
             }
         }
-        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY);
+        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, Coverage.WHOLE);
+    }
+
+    static boolean isPartial(SelectedSnapshot snapshot) {
+        return SnapshotSchema.isPartial(fingerprintOf(snapshot));
+    }
+
+    /** Returns the fingerprint that was stored with a snapshot, or null if it has none. */
+    public static @Nullable String fingerprintOf(SelectedSnapshot snapshot) {
+        Object marker = snapshot.metadata().metadata().getOrElse(() -> null);
+        return marker == null ? null : marker.toString();
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
 /**
@@ -10,6 +11,12 @@ import java.util.List;
 public interface ProcessType {
     /** Returns the type of the stored state. */
     JavaType stateType();
+
+    /**
+     * Changes the tree of a stored state so that each part has the place that its successor has in the next state. The
+     * components that this release lacks are then copied by place.
+     */
+    void alignStoredState(JsonNode stored, JsonNode next);
 
     /** Returns the names of the steps, in declaration order. */
     List<String> steps();

@@ -172,7 +172,8 @@ final class ReadBackCheck {
             }
             boolean canShare = type.isMapLikeType() && SchemaDescriber.isDeeplyImmutable(type.getContentType());
             return type.isMapLikeType()
-                    ? (value, pass) -> copyMap(raw, (Map<?, ?>) value, content, canShare, pass)
+                    ? (value, pass) ->
+                            copyMap(raw, type.getKeyType().getRawClass(), (Map<?, ?>) value, content, canShare, pass)
                     : (value, pass) -> copyCollection(raw, (Collection<?>) value, content, pass);
         } else if (raw == Optional.class) {
             Copier content = copierOf(Objects.requireNonNull(OptionalModule.valueTypeOf(type)), records);
@@ -203,6 +204,11 @@ final class ReadBackCheck {
             URI unused = URI.create(uri.toString());
         }
         return value;
+    }
+
+    /** A key of another class, which an unchecked cast can produce, is stored as text that may not be parsable. */
+    private static void checkKey(Class<?> declared, Object key, Pass pass) {
+        pass.isNearLimit |= !declared.isInstance(key) || isLongKey(requireParsable(key));
     }
 
     private static Object checkNumber(Object number, Pass pass) {
@@ -245,12 +251,13 @@ final class ReadBackCheck {
         return pass.expose(copy);
     }
 
-    private static Object copyMap(Class<?> declared, Map<?, ?> map, Copier content, boolean canShareValues, Pass pass)
+    private static Object copyMap(
+            Class<?> declared, Class<?> keyType, Map<?, ?> map, Copier content, boolean canShareValues, Pass pass)
             throws DataLossException, ReflectiveOperationException {
         Object view = pass.isReadOnly && canShareValues ? findView(declared, map) : null;
         if (view != null) {
             for (Map.Entry<?, ?> entry : map.entrySet()) {
-                pass.isNearLimit |= isLongKey(requireParsable(entry.getKey()));
+                checkKey(keyType, entry.getKey(), pass);
                 pass.copy(content, entry.getValue());
             }
             return view;
@@ -258,7 +265,7 @@ final class ReadBackCheck {
         Map<Object, @Nullable Object> copy =
                 declared == SortedMap.class ? new TreeMap<>() : new LinkedHashMap<>(2 * map.size());
         for (Map.Entry<?, ?> entry : map.entrySet()) {
-            pass.isNearLimit |= isLongKey(requireParsable(entry.getKey()));
+            checkKey(keyType, entry.getKey(), pass);
             int size = copy.size();
             copy.put(entry.getKey(), pass.copy(content, entry.getValue()));
             if (copy.size() == size) {

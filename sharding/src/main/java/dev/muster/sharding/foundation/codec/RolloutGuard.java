@@ -1,8 +1,10 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.WriteRisks;
 import java.util.List;
 import java.util.Map;
@@ -10,14 +12,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Ensures that the data that one entity type stores during a rolling release can be read by both releases. A value that
- * the other release cannot read is downcast if possible, and rejected with {@link ReleaseMismatchException} otherwise.
- * Thread safe.
+ * the other release cannot read is downcast if its upcast gives it back, and rejected with
+ * {@link ReleaseMismatchException} otherwise. The guard also protects what a newer release has stored and this one
+ * cannot read, for as long as that release may return. Thread safe.
  */
 public final class RolloutGuard {
     private static final State NO_ROLLOUT = new State(null, false);
@@ -26,6 +29,7 @@ public final class RolloutGuard {
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile List<OtherRelease> otherReleases = List.of();
+    private volatile ComponentHistory history = ComponentHistory.EMPTY;
 
     private record State(
             @Nullable EntitySchema readerSchema, boolean isInProgress, Map<EntitySchema, WriteRisks> risksByWriter) {
@@ -82,30 +86,7 @@ public final class RolloutGuard {
         EncodedValue encoded = protocol.encodeEvent(event);
         return isUnrestricted()
                 ? encoded
-                : chooseReadableEncoding(
-                        encoded, value -> findUnreadable(protocol, value), () -> protocol.encodeDowncastEvent(event));
-    }
-
-    /**
-     * Returns the events as recovery will read them. They can differ from the originals if they are downcast for
-     * storage.
-     *
-     * @throws ReleaseMismatchException if the other release could not read them
-     */
-    public List<Object> roundTripEvents(TypeProtocol protocol, List<Object> events) {
-        return isUnrestricted()
-                ? events
-                : events.stream()
-                        .map(event -> protocol.decodeEvent(encodeEvent(protocol, event)))
-                        .toList();
-    }
-
-    /**
-     * Returns the state of a durable entity as recovery will read it. It can differ from the original if it is downcast
-     * for storage.
-     */
-    public Object roundTripState(TypeProtocol protocol, Object value) {
-        return isUnrestricted() ? value : protocol.decodeState(encodeState(protocol, value));
+                : chooseReadableEncoding(protocol, encoded, () -> protocol.encodeDowncastEvent(event));
     }
 
     /**
@@ -117,8 +98,74 @@ public final class RolloutGuard {
         EncodedValue encoded = protocol.encodeState(value);
         return isUnrestricted()
                 ? encoded
-                : chooseReadableEncoding(
-                        encoded, stored -> findUnreadable(protocol, stored), () -> protocol.encodeDowncastState(value));
+                : chooseReadableEncoding(protocol, encoded, () -> protocol.encodeDowncastState(value));
+    }
+
+    /** Sets the origin of the stored components that this release lacks. */
+    public void setComponentHistory(ComponentHistory newHistory) {
+        history = newHistory;
+    }
+
+    /** Returns a newer release's component whose value this release ignores in a stored event. */
+    public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, EncodedValue event) {
+        return mayHaveUnknownComponents()
+                ? PreservedComponents.findUnknown(
+                        event.name(), protocol.parseEvent(event), component -> isNewer(protocol, component))
+                : Optional.empty();
+    }
+
+    /**
+     * Returns a component whose value this release ignores in a snapshot. The history does not cover the states of
+     * event-sourced entities, so only a declaration shows that it was removed.
+     */
+    public static Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, EncodedValue state) {
+        return state.name().equals(protocol.snapshotSchema().currentStateName())
+                ? PreservedComponents.findUnknown(
+                        state.name(),
+                        protocol.parseState(state),
+                        component -> !protocol.schema().declaresDropOf(component))
+                : Optional.empty();
+    }
+
+    /** Returns whether a stored state may have components that {@link #keepUnknownComponents} has to keep. */
+    public boolean mayHaveUnknownComponents() {
+        return isInProgress() || !history.newer().isEmpty();
+    }
+
+    /**
+     * Returns a new state with the components that the stored one has and this release lacks, or null if there are
+     * none. A removed component is kept only during a rollout, and only where that is possible.
+     *
+     * @throws ReleaseMismatchException if the new state would lose a value of a newer release
+     */
+    public @Nullable EncodedValue keepUnknownComponents(TypeProtocol protocol, EncodedValue stored, EncodedValue next) {
+        StoredPart source = protocol.parseState(stored);
+        StoredPart target = protocol.parseState(next);
+        Predicate<UnreadComponent> isNewer = component -> isNewer(protocol, component);
+        if (!stored.name().equals(next.name())) {
+            PreservedComponents.findUnknown(stored.name(), source, isNewer).ifPresent(PreservedComponents::refuse);
+            return null;
+        }
+        ProcessType process = protocol.process();
+        if (process != null) {
+            process.alignStoredState(source.value(), target.value());
+        }
+        return PreservedComponents.copy(stored.name(), source, target, isNewer.or(any -> isInProgress()), isNewer)
+                ? new EncodedValue(next.name(), WireCodec.encodeTree(target.value()))
+                : null;
+    }
+
+    /**
+     * In a current version, a component that the history lacks belongs to a member whose schema this node has not read
+     * yet.
+     */
+    private boolean isNewer(TypeProtocol protocol, UnreadComponent component) {
+        ComponentHistory known = history;
+        return known.isNewer(component)
+                || (isInProgress()
+                        && protocol.schema().isCurrentVersion(component.storedName())
+                        && !known.removed().contains(component)
+                        && !protocol.schema().declaresDropOf(component));
     }
 
     /** Returns whether stored requests and replies must be checked against another release. */
@@ -128,8 +175,8 @@ public final class RolloutGuard {
 
     /**
      * Chooses the version in which a request to this entity type is stored. That is the legacy version if the request
-     * has a downcast and another release cannot read the current version. {@link #requireReadableRequest} decides
-     * later, after the handler has returned, whether the result can be stored.
+     * has a downcast that loses nothing, and another release cannot read the current version.
+     * {@link #requireReadableRequest} decides later, after the handler has returned, whether the result can be stored.
      */
     public EncodedValue chooseRequestEncoding(TypeProtocol protocol, Object request, EncodedValue current) {
         if (otherReleases.isEmpty()
@@ -138,7 +185,7 @@ public final class RolloutGuard {
             return current;
         }
         EncodedValue legacy = protocol.encodeDowncastRequest(request);
-        return legacy == null ? current : legacy;
+        return legacy != null && protocol.restoresRequest(legacy, current) ? legacy : current;
     }
 
     /**
@@ -191,19 +238,19 @@ public final class RolloutGuard {
                 .findFirst();
     }
 
-    private static EncodedValue chooseReadableEncoding(
-            EncodedValue current,
-            Function<EncodedValue, Optional<String>> unreadable,
-            Supplier<@Nullable EncodedValue> downcast) {
-        Optional<String> unreadableInCurrent = unreadable.apply(current);
-        if (unreadableInCurrent.isEmpty()) {
+    private EncodedValue chooseReadableEncoding(
+            TypeProtocol protocol, EncodedValue current, Supplier<@Nullable EncodedValue> downcast) {
+        Optional<String> unreadable = findUnreadable(protocol, current);
+        if (unreadable.isEmpty()) {
             return current;
         }
         EncodedValue legacy = downcast.get();
         if (legacy == null) {
-            throw newMismatch(unreadableInCurrent.get());
+            throw newMismatch(unreadable.get());
+        } else if (!protocol.restores(legacy, current)) {
+            throw newMismatch(unreadable.get() + ", and its downcast and upcast do not give this value back");
         }
-        unreadable.apply(legacy).ifPresent(unreadableInLegacy -> {
+        findUnreadable(protocol, legacy).ifPresent(unreadableInLegacy -> {
             throw newMismatch(unreadableInLegacy);
         });
         return legacy;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.zip.CRC32;
@@ -31,13 +32,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Components are compared at every level of the snapshot, so an added component is never assumed to be null, 0 or
  * false. Its value comes from replaying the events or, if they were deleted, from {@code upcastState}. The exception is
  * a snapshot without a fingerprint, because older versions of Muster did assume the empty value.
+ *
+ * <p>A state that was computed without the values of a newer release's components is <em>partial</em>. Its fingerprint
+ * also covers the events, so that no release that reads more of them uses it.
  */
 public final class SnapshotSchema {
+    private static final String PARTIAL_PREFIX = "partial-";
+
     private final VersionedCodec states;
     private final String currentStateName;
     private final int applyVersion;
     private final String applyVersionPrefix;
     private final String fingerprint;
+    private final String partialFingerprint;
 
     /** Whether recovery may use a snapshot. */
     public enum Usability {
@@ -47,13 +54,20 @@ public final class SnapshotSchema {
         UNUSABLE
     }
 
-    SnapshotSchema(String entityTypeName, VersionedCodec states, JavaType stateType, int applyVersion) {
+    SnapshotSchema(EntitySchema schema, VersionedCodec states, JavaType stateType, int applyVersion) {
+        String entityTypeName = schema.typeName();
         this.states = states;
         this.applyVersion = applyVersion;
         this.currentStateName =
                 VersionedCodec.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
         this.applyVersionPrefix = applyVersion + "-";
         this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
+        this.partialFingerprint = PARTIAL_PREFIX + fingerprint + "-"
+                + checksumOf(schema.storedDataLines() + "\n" + schema.droppedNames());
+    }
+
+    String currentStateName() {
+        return currentStateName;
     }
 
     public int applyVersion() {
@@ -65,12 +79,26 @@ public final class SnapshotSchema {
         return fingerprint;
     }
 
+    /** Returns the fingerprint for a state that lacks what a newer release has stored. */
+    public String partialFingerprint() {
+        return partialFingerprint;
+    }
+
+    public static boolean isPartial(@Nullable String storedFingerprint) {
+        return storedFingerprint != null && storedFingerprint.startsWith(PARTIAL_PREFIX);
+    }
+
     /**
      * Decides whether recovery may use a snapshot.
      *
      * @param storedFingerprint the fingerprint that was stored with the snapshot; null if it has none
      */
     public Usability usabilityOf(EncodedValue snapshot, @Nullable String storedFingerprint) {
+        if (isPartial(storedFingerprint)) {
+            boolean isOwn = partialFingerprint.equals(storedFingerprint)
+                    && snapshot.name().equals(currentStateName);
+            return isOwn ? Usability.USABLE : Usability.UNUSABLE;
+        }
         JavaType type = states.typeOf(snapshot.name());
         if (type == null) {
             return Usability.UNUSABLE;
@@ -106,9 +134,12 @@ public final class SnapshotSchema {
     private static String hashSchema(String entityTypeName, JavaType stateType) {
         SchemaDescriber describer = new SchemaDescriber(entityTypeName);
         String description = describer.describe(stateType, "the state of " + entityTypeName);
+        return checksumOf(description + "\n" + String.join("\n", describer.comparableLines()));
+    }
+
+    private static String checksumOf(String text) {
         CRC32 checksum = new CRC32();
-        checksum.update(
-                (description + "\n" + String.join("\n", describer.comparableLines())).getBytes(StandardCharsets.UTF_8));
+        checksum.update(text.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().toHexDigits((int) checksum.getValue());
     }
 }

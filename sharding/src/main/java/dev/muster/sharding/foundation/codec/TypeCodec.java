@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,7 @@ public final class TypeCodec {
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectReader strictReader;
     private volatile @Nullable ReadBackCheck readBackCheck;
+    private volatile @Nullable ValueShape shape;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -68,6 +70,18 @@ public final class TypeCodec {
      */
     public ValueShape buildShape() {
         return ShapeBuilder.shapeOf(type, description);
+    }
+
+    /** Parses encoded bytes, and pairs them with the shape of this codec's values. */
+    StoredPart parse(Cbor encoded) {
+        ValueShape cached = shape;
+        if (cached == null) {
+            synchronized (this) { // Records are compared by the identity of their shapes.
+                cached = shape == null ? buildShape() : shape;
+                shape = cached;
+            }
+        }
+        return StoredPart.of(cached, WireCodec.readTree(encoded.bytes()));
     }
 
     /** Describes the type and the types that it contains. Fails like {@link #buildShape}. */
@@ -137,6 +151,12 @@ public final class TypeCodec {
      */
     public @Nullable Object decode(Cbor encoded) {
         return decode(reader(), encoded);
+    }
+
+    /** Returns whether a value equals the one that the bytes encode, whatever the order of its sets and maps. */
+    boolean encodesTo(Object value, Cbor encoded) {
+        return CanonicalEncoding.encode(this, value)
+                .equals(CanonicalEncoding.encode(this, Objects.requireNonNull(decode(encoded))));
     }
 
     /** Returns whether the bytes can be decoded to a value other than null, in which every set keeps its elements. */

@@ -90,14 +90,14 @@ public final class TypeProtocol {
         });
         events.requireAllVersionsReadable();
         states.requireAllVersionsReadable();
-        this.snapshotSchema = isEventSourced
-                ? new SnapshotSchema(
-                        name, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
-                : null;
         TreeSet<String> comparable = new TreeSet<>(protocolLines);
         comparable.addAll(describer.comparableLines());
         this.schema = EntitySchema.ofLocalType(
                 name, comparable, (isEventSourced ? events : states).describeContents(), describer.declaredChanges());
+        this.snapshotSchema = isEventSourced
+                ? new SnapshotSchema(
+                        schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
+                : null;
         this.explicitNames = Set.copyOf(describer.explicitNames());
         this.hasExplicitName = WireNames.hasExplicitName(entityClass);
         protocolLines.addAll(describer.hashedLines());
@@ -443,12 +443,24 @@ public final class TypeProtocol {
         return states.encodeCurrent(name, value, TypeCodec::encode);
     }
 
-    /** Extracts the components that another release added to a stored state of the current version. */
-    public PreservedComponents extractPreservedComponents(EncodedValue stored) {
-        JavaType type = states.typeOf(stored.name());
-        return type == null || !states.isCurrentVersion(name, stored.name())
-                ? PreservedComponents.NONE
-                : PreservedComponents.extract(type, stored);
+    StoredPart parseState(EncodedValue stored) {
+        return states.parse(stored);
+    }
+
+    StoredPart parseEvent(EncodedValue stored) {
+        return events.parse(stored);
+    }
+
+    /** Returns whether the upcast of a downcast event, or of the state of a durable entity, gives the original back. */
+    boolean restores(EncodedValue legacy, EncodedValue original) {
+        return (isEventSourced ? events : states).restores(legacy, original);
+    }
+
+    /** Returns the same as {@link #restores} for a request. */
+    boolean restoresRequest(EncodedValue legacy, EncodedValue original) {
+        RequestType type = requests.getByWireName(original);
+        Object restored = decodeRequest(legacy);
+        return type.type().isInstance(restored) && type.request().encodesTo(restored, original.cbor());
     }
 
     /** Decodes a stored state of any version, and upcasts it to the current one. */

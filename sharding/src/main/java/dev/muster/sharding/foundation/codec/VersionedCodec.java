@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -165,9 +166,17 @@ final class VersionedCodec {
         return current;
     }
 
-    boolean isCurrentVersion(String baseName, String storedName) {
-        return versionedName(baseName, currentVersions.getOrDefault(baseName, 1))
-                .equals(storedName);
+    /** Parses a value of a version that this release has, without upcasting it. */
+    StoredPart parse(EncodedValue stored) {
+        return Objects.requireNonNull(byName.get(stored.name())).decoder().parse(stored.cbor());
+    }
+
+    /** Returns whether decoding and upcasting {@code legacy} gives the value back that {@code current} encodes. */
+    boolean restores(EncodedValue legacy, EncodedValue current) {
+        Version registered = Objects.requireNonNull(byName.get(current.name()));
+        Object restored = decodeAndUpcast(legacy);
+        return registered.type().getRawClass().isInstance(restored)
+                && registered.encoder().encodesTo(restored, current.cbor());
     }
 
     /** Returns the type that a stored name is decoded as, or null if the name is unknown. */

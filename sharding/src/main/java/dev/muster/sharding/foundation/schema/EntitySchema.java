@@ -365,6 +365,42 @@ public final class EntitySchema {
                         || change.added().contains(replacement.gained()));
     }
 
+    /** Returns whether a record of this release gives up the stored values of a component. */
+    public boolean declaresDropOf(UnreadComponent component) {
+        return declaredChanges.stream()
+                .anyMatch(change -> change.recordName().equals(component.recordName())
+                        && change.dropped().contains(component.name()));
+    }
+
+    /** Returns the names of all components that a record of this release declares as dropped. */
+    public SortedSet<String> droppedNames() {
+        SortedSet<String> names = new TreeSet<>();
+        declaredChanges.forEach(change -> names.addAll(change.dropped()));
+        return names;
+    }
+
+    /** Returns whether a durable state can contain the record within an element of a list, a set or an array. */
+    public boolean isInElementOfState(String recordName) {
+        SortedSet<String> reachable = new TreeSet<>();
+        states.values().forEach(type -> collectReachableTypes(type, reachable));
+        Stream<SchemaType> components = reachable.stream()
+                .flatMap(name -> recordVariants(name).stream())
+                .flatMap(record -> record.values().stream());
+        SortedSet<String> inElements = new TreeSet<>();
+        Stream.concat(states.values().stream(), components).forEach(type -> collectElementTypes(type, inElements));
+        return !isEventSourced() && inElements.contains(recordName);
+    }
+
+    private void collectElementTypes(SchemaType type, SortedSet<String> found) {
+        for (SchemaType argument : type.arguments()) {
+            if (type.isSequence()) {
+                collectReachableTypes(argument, found);
+            } else {
+                collectElementTypes(argument, found);
+            }
+        }
+    }
+
     /** Returns whether this release declares the change that an earlier reader sees as the given replacement. */
     boolean declaresReverseOf(ComponentReplacement replacement) {
         return declaredChanges.stream()
@@ -410,5 +446,10 @@ public final class EntitySchema {
     @Nullable
     SortedSet<String> sealedSubtypes(String name) {
         return ambiguousNames.contains(name) ? null : sealedTypes.get(name);
+    }
+
+    /** Returns whether a stored name is that of a current event, or of the current state of a durable entity. */
+    public boolean isCurrentVersion(String storedName) {
+        return (isEventSourced() ? events() : states()).containsKey(storedName);
     }
 }

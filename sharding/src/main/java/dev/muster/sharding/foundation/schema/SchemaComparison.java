@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class SchemaComparison {
+    private static final String PLAN_REMEDY =
+            "a plan has no versions, so keep the component, and add one of the new type";
     private static final String NEW_VERSION_REMEDY =
             "keep the old record under another class name with %s, give the new one the "
                     + "next version, convert the old one with %s(...), and convert the new one back with "
@@ -41,6 +43,7 @@ public final class SchemaComparison {
     /** The components that the records in the current value have lost or gained. */
     private final List<ComponentChange> componentChanges = new ArrayList<>();
 
+    private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>());
     /** The reader's types that the current value can contain. */
     private EntitySchema readerTypes;
 
@@ -92,6 +95,21 @@ public final class SchemaComparison {
         SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
         comparison.collectRisks();
         return List.copyOf(comparison.findings);
+    }
+
+    /**
+     * How the records in the reader's current events or state relate to the writer's.
+     *
+     * @param sameRecords the reader's names for the records that have the same components in both releases
+     *
+     */
+    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<String> sameRecords) {}
+
+    /** Leaves out the legacy versions of the reader, whose upcasts decide what becomes of a value. */
+    public static Overlap findOverlap(EntitySchema writer, EntitySchema reader) {
+        SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
+        comparison.collectRisks();
+        return comparison.overlap;
     }
 
     /** Returns the risks in the stored values of a request; empty if either release lacks the request. */
@@ -276,7 +294,8 @@ public final class SchemaComparison {
     private void compareState(String name, SchemaType type) {
         SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
-            compareTypes(new Location("the state", newVersionRemedy(name, "upcastState")), type, readType);
+            String remedy = reader.hasRecord("Workflow.Run") ? PLAN_REMEDY : newVersionRemedy(name, "upcastState");
+            compareTypes(new Location("the state", remedy), type, readType);
         } else {
             report(
                     Severity.ALL_VALUES,
@@ -303,6 +322,7 @@ public final class SchemaComparison {
 
     private void compareComponents(
             Location location, String recordName, Map<String, SchemaType> written, Map<String, SchemaType> read) {
+        noteOverlap(recordName, written.keySet(), read.keySet());
         read.forEach((name, type) -> {
             SchemaType source = written.get(name);
             if (source == null) {
@@ -340,6 +360,20 @@ public final class SchemaComparison {
                 });
             }
         });
+    }
+
+    private void noteOverlap(String recordName, Set<String> written, Set<String> read) {
+        String name = storedName;
+        if (name == null || !reader.isCurrentVersion(name)) {
+            return;
+        }
+
+        if (written.equals(read)) {
+            overlap.sameRecords().add(recordName);
+        }
+        written.stream()
+                .filter(component -> !read.contains(component))
+                .forEach(component -> overlap.unread().add(new UnreadComponent(name, recordName, component)));
     }
 
     /** A component that a record has lost or gained. */

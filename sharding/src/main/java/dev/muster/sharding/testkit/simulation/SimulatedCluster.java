@@ -3,6 +3,7 @@ package dev.muster.sharding.testkit.simulation;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -61,6 +62,9 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private SimulatedApplication application;
     private @Nullable SimulatedApplication nextRelease;
+    /** The history of the releases that have been switched to. */
+    private ReleaseContract contract = ReleaseContract.EMPTY;
+
     private Runnable afterStep = () -> {};
     private Predicate<SimulatedNode> leaseCheck = SimulatedNode::hasLease;
     private @Nullable RunningTask runningTask;
@@ -118,6 +122,11 @@ public final class SimulatedCluster implements AutoCloseable {
 
     private SimulatedNode newMember(int index, SimulatedApplication release) {
         SimulatedNode node = new SimulatedNode(this, index, ++lastUid, release);
+        node.protocols()
+                .all()
+                .forEach(type -> node.protocols()
+                        .rollout(type.name())
+                        .setComponentHistory(contract.componentHistory(type.schema())));
         memberNames.put(lastUid, node.name());
         return node;
     }
@@ -221,6 +230,8 @@ public final class SimulatedCluster implements AutoCloseable {
     /** Stops all nodes and starts them again with another release. */
     public void switchTo(SimulatedApplication release) {
         SimulatedNode testNode = newMember(SimulatedNode.TEST_INDEX, release); // Validates it.
+        contract = contract.settleTo(testNode().protocols().all())
+                .settleTo(testNode.protocols().all());
         application = release;
         nextRelease = null;
         testNodes.add(testNode);

@@ -9,6 +9,7 @@ import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,9 +81,8 @@ class ReleaseContractTest {
         ReleaseContract contract = ReleaseContract.EMPTY.withJoinedTypes(List.of(CART));
 
         assertThat(contract.findDataLosses(List.of(BASKET)))
-                .containsExactly(
-                        "Basket is new, and looks like Cart, whose entities are stored and would not be found; if"
-                                + " it was renamed, write @Wire(\"Cart\") on the class; if not, write @Wire(\"Basket\") there");
+                .containsExactly("Basket is new, and looks like Cart, whose stored entities would not be found; if"
+                        + " it was renamed, write @Wire(\"Cart\") on the class; if not, write @Wire(\"Basket\") there");
         assertThat(contract.findDataLosses(List.of(CART, BASKET))).isEmpty();
     }
 
@@ -272,16 +272,47 @@ class ReleaseContractTest {
     }
 
     @Test
-    void a_new_version_needs_a_downcast_to_be_stored_during_the_rollout() {
-        List<String> former = CART.schema().lines();
+    void a_missing_downcast_is_a_warning_and_does_not_fail_the_check() {
+        TypeProtocol without = TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(false)));
+        TypeProtocol with = TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(true)));
 
-        assertThat(RolloutCheck.findRolloutProblems(
-                        former, List.of(TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(false))))))
+        assertThat(RolloutCheck.findRolloutProblems(CART.schema().lines(), List.of(without)))
+                .isEmpty();
+        assertThat(RolloutCheck.findMissingDowncasts(CART.schema(), without))
                 .singleElement()
                 .asString()
                 .startsWith("Cart: members of the previous release cannot read the new version of Cart, so requests");
-        assertThat(RolloutCheck.findRolloutProblems(
-                        former, List.of(TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(true))))))
+        assertThat(RolloutCheck.findMissingDowncasts(CART.schema(), with)).isEmpty();
+    }
+
+    static final class Migration extends Workflow<Migration, Long> {
+        Migration() {
+            step("copy", plan -> nothing());
+        }
+    }
+
+    static final class Import extends Workflow<Import, Long> {
+        Import() {
+            step("copy", plan -> nothing());
+        }
+    }
+
+    static final class Refund extends Workflow<Refund, String> {
+        Refund() {
+            step("pay", plan -> nothing());
+        }
+    }
+
+    @Test
+    void a_workflow_looks_renamed_only_if_its_own_types_are_alike() {
+        ReleaseContract contract = ReleaseContract.EMPTY.withJoinedTypes(
+                List.of(TestProtocols.of(EntityType.of(Migration.class, Migration::new))));
+
+        assertThat(contract.findDataLosses(List.of(TestProtocols.of(EntityType.of(Refund.class, Refund::new)))))
                 .isEmpty();
+        assertThat(contract.findDataLosses(List.of(TestProtocols.of(EntityType.of(Import.class, Import::new)))))
+                .singleElement()
+                .asString()
+                .startsWith("Import is new, and looks like Migration");
     }
 }

@@ -9,6 +9,7 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests one release overwriting a state that another release stored. */
@@ -42,10 +43,10 @@ class PreservedComponentsTest {
 
     @Test
     void preserves_unknown_components_and_stores_the_known_ones_as_saved() {
-        EncodedValue stored = SECOND.encodeState(new Second.Content(new BigDecimal("10.00"), List.of(), "EUR"));
+        Second.Content stored = new Second.Content(new BigDecimal("10.00"), List.of(), "EUR");
         First.Content saved = new First.Content(new BigDecimal("20.00"), List.of(new Item("tea")));
 
-        EncodedValue next = FIRST.extractPreservedComponents(stored).mergeInto(FIRST.encodeState(saved));
+        EncodedValue next = overwrite(stored, saved);
 
         assertThat(FIRST.decodeState(next)).isEqualTo(saved);
         assertThat(SECOND.decodeState(next))
@@ -73,13 +74,53 @@ class PreservedComponentsTest {
     }
 
     @Test
-    void rejects_a_write_that_would_lose_an_unknown_nested_component() {
-        EncodedValue stored =
-                SECOND.encodeState(new Second.Content(BigDecimal.ONE, List.of(new CountedItem("tea", 3)), "EUR"));
-        EncodedValue next = FIRST.encodeState(new First.Content(BigDecimal.ONE, List.of()));
+    void an_element_keeps_its_values_when_others_are_added_removed_or_reordered() {
+        assertThat(itemsAfter(
+                        List.of(counted("tea", 3), counted("jam", 4), counted("oil", 5)), "oil", "egg", "tea", "jam"))
+                .containsExactly(counted("oil", 5), counted("egg", 0), counted("tea", 3), counted("jam", 4));
+        assertThat(itemsAfter(List.of(counted("tea", 3), counted("jam", 4)), "jam"))
+                .containsExactly(counted("jam", 4));
+        assertThat(itemsAfter(List.of(counted("tea", 3)))).isEmpty();
+    }
 
-        assertThatThrownBy(() -> FIRST.extractPreservedComponents(stored).mergeInto(next))
+    @Test
+    void an_element_without_a_newer_value_can_be_changed() {
+        assertThat(itemsAfter(List.of(counted("tea", 0), counted("jam", 4)), "egg", "jam"))
+                .containsExactly(counted("egg", 0), counted("jam", 4));
+    }
+
+    @Test
+    void rejects_a_write_that_may_have_changed_an_element_with_a_newer_value() {
+        assertThatThrownBy(() -> itemsAfter(List.of(counted("tea", 3)), "green tea"))
                 .isInstanceOf(ReleaseMismatchException.class)
-                .hasMessageContaining("Item has no component [count], which has a value");
+                .hasMessageContaining("the component count of Item")
+                .hasMessageContaining("@Wire(dropped = \"count\")");
+    }
+
+    @Test
+    void rejects_the_removal_of_one_of_two_elements_that_differ_only_in_newer_values() {
+        assertThatThrownBy(() -> itemsAfter(List.of(counted("tea", 3), counted("tea", 4)), "tea"))
+                .isInstanceOf(ReleaseMismatchException.class);
+        assertThat(itemsAfter(List.of(counted("tea", 3), counted("tea", 3)), "tea"))
+                .containsExactly(counted("tea", 3));
+    }
+
+    private static CountedItem counted(String name, int count) {
+        return new CountedItem(name, count);
+    }
+
+    /** Returns what the second release reads after the first has replaced its items. */
+    private static List<CountedItem> itemsAfter(List<CountedItem> stored, String... names) {
+        EncodedValue next = overwrite(
+                new Second.Content(BigDecimal.ONE, stored, "EUR"),
+                new First.Content(
+                        BigDecimal.ONE, Stream.of(names).map(Item::new).toList()));
+        return ((Second.Content) SECOND.decodeState(next)).items();
+    }
+
+    private static EncodedValue overwrite(Second.Content stored, First.Content next) {
+        RolloutGuard guard = new RolloutGuard();
+        guard.update(null, true);
+        return guard.keepUnknownComponents(FIRST, SECOND.encodeState(stored), FIRST.encodeState(next));
     }
 }

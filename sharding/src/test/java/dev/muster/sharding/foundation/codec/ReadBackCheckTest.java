@@ -23,6 +23,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -234,6 +235,17 @@ class ReadBackCheckTest {
             assertThatThrownBy(() -> codec.encodeForStorage(links))
                     .hasMessageContaining("cannot be decoded once it is stored");
         }
+    }
+
+    record Stock(Map<UUID, Long> counts) {}
+
+    @Test
+    @SuppressWarnings("unchecked")
+    void refuses_a_key_of_another_class_that_cannot_be_read_back() {
+        Stock stock = new Stock((Map<UUID, Long>) (Map<?, ?>) Map.of("tea", 1L));
+
+        assertThatThrownBy(() -> TypeCodec.of(Stock.class).encodeForStorage(stock))
+                .hasMessageContaining("cannot be");
     }
 
     private static Nested nest(Value value) {
