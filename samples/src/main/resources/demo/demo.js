@@ -4,7 +4,7 @@ import { buildModel } from "./model.js";
 import { showPresence } from "./presence.js";
 import { showReplicas } from "./replicas.js";
 import { addVisit, showSharding } from "./sharding.js";
-import { control, follow, isLauncherLost, latestReadings, launcher } from "./sources.js";
+import { control, follow, isLauncherLost, latestReadings, launcher, setTourPlaying } from "./sources.js";
 import { showSplitBrain } from "./split-brain.js";
 import { playTour } from "./tour.js";
 
@@ -19,12 +19,12 @@ function show() {
     say("", launcher ? INVITATION : WITHOUT_CONTROLS);
   }
   const built = buildModel(launcher, latestReadings());
-  showMembership(built, launcher, attempt);
+  showMembership(built, launcher, takeOver);
   showSplitBrain(built, launcher);
   showPresence(built);
   model = { ...built, ...showSharding(built), isMerged: showReplicas(built, attempt) };
   const count = model.observers.length;
-  const [tone, text] = isLauncherLost ? ["bad", "The demo has stopped"] : count ? ["good", `Reading ${formatCount(count, "node")}`] : ["doubt", "No node replies"];
+  const [tone, text] = isLauncherLost ? ["bad", "The demo has stopped"] : count ? ["good", `Reading ${formatCount(count, "node")}`] : ["doubt", model.nodes.some((node) => node.state === "running") ? "No node replies on its own port" : "No node is running"];
   setAttributes(element("connection"), { class: `pill dot ${tone}` });
   setText("connection", text);
   element("controls").hidden = !launcher;
@@ -41,6 +41,15 @@ async function attempt(action) {
   }
 }
 
+/** Runs an action that changes the cluster. It ends the tour, whose next sentence might no longer be true. */
+function takeOver(action) {
+  if (tour) {
+    tour.abort();
+    endTour(INVITATION);
+  }
+  return attempt(action);
+}
+
 function say(panel, sentence) {
   setText("narration", sentence);
   document.querySelectorAll("section").forEach((section) => section.classList.toggle("toured", section.id === panel));
@@ -54,6 +63,7 @@ async function toggleTour() {
     return;
   }
   const { signal } = (tour = new AbortController());
+  setTourPlaying(true);
   setText("tour", "Stop the tour");
   try {
     await playTour(() => model, (panel, sentence) => signal.aborted || say(panel, sentence), signal);
@@ -68,12 +78,13 @@ async function toggleTour() {
 
 function endTour(sentence) {
   tour = null;
+  setTourPlaying(false);
   setText("tour", "Play the tour");
   say("", sentence);
 }
 
-element("add").addEventListener("click", () => attempt(() => control("add")));
-element("heal").addEventListener("click", () => model.isCut && attempt(() => control("heal")));
+element("add").addEventListener("click", () => takeOver(() => control("add")));
+element("heal").addEventListener("click", () => model.isCut && takeOver(() => control("heal")));
 element("add-visit").addEventListener("click", () => attempt(addVisit));
 element("tour").addEventListener("click", () => attempt(toggleTour));
 follow(show);

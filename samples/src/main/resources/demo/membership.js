@@ -68,7 +68,7 @@ function updateLane(lane, node, launcher) {
   lane.lastChild.hidden = !launcher;
   ACTIONS.forEach(({ path, text, states }, index) => {
     const isResume = path === "pause" && node.state === "paused";
-    const isPossible = states.includes(node.state) && !(path === "cut" && node.cutOff);
+    const isPossible = states.includes(node.state) && !(path === "cut" && (node.cutOff || !launcher?.canCut));
     const [value, label] = isResume ? ["resume", "Resume"] : [path, text];
     setAttributes(lane.lastChild.children[index], { value, "aria-label": `${label} ${node.name}`, "aria-disabled": !isPossible });
     setText(lane.lastChild.children[index], label);

@@ -25,8 +25,8 @@ export function buildModel(launcher, readings) {
     node.member = node.observer?.reading.membership.members.find(({ address, uid }) => `${address}#${uid}` === node.run || (!node.run && address === node.address));
     [node.tone, node.status] = describe(node);
   }
-  const beyondCut = nodes.filter((node) => node.cutOff);
-  return { nodes, observers, isCut: beyondCut.length > 0, hasTwoSides: beyondCut.some((node) => !node.hasEnded) };
+  const liveSides = new Set(nodes.filter((node) => !node.hasEnded).map((node) => node.cutOff));
+  return { nodes, observers, isCut: nodes.some((node) => node.cutOff), hasTwoSides: liveSides.size === 2 };
 }
 
 /** Stands in for the launcher's list when a node serves the page. */
@@ -53,7 +53,7 @@ function toNode(process, readings) {
   const hasEnded = ENDED_STATES.includes(state);
   const own = readings.filter((reading) => reading.membership.address === address && (!run || reading.state.run === run));
   const reading = own.sort((a, b) => a.ageMillis - b.ageMillis)[0];
-  if (reading) {
+  if (reading || state === "starting") {
     lastReadings.set(name, reading);
   }
   const isFresh = !hasEnded && state !== "paused" && Boolean(reading?.isFresh);
@@ -76,5 +76,6 @@ function describe({ state, hasEnded, member, observer, isFresh, hasLease }) {
   } else if (isRemoved || verdict === "unreachable" || (isFresh && !hasLease)) {
     return ["bad", isFresh && !hasLease && !isRemoved ? "no lease" : verdict];
   }
-  return verdict ? ["doubt", verdict] : ["", ""];
+  const isUnknown = !isFresh && member?.liveness !== "alive";
+  return verdict || isUnknown ? ["doubt", verdict || "no reply"] : ["", ""];
 }

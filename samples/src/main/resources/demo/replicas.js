@@ -6,17 +6,12 @@ const WEATHER = ["sun", "rain", "snow"];
 const VALUES = [(state) => state.clicks, (state) => state.fruit.join(), (state) => state.weather];
 
 let nodesByName = new Map();
-let agreedClicks = 0;
-let tally = null; // The counter before the latest cut, and the clicks of this page that were acknowledged since.
+let agreed = null; // The counter and each process's own clicks, when the copies were last equal.
+let beforeCut = null; // The same, at the start of the latest cut.
+const ownClicksByRun = new Map(); // Includes the clicks of other windows, and of nodes that are gone.
 let hadTwoSides = false;
 
-export async function write(name, path) {
-  const counted = tally?.isOpen ? tally : null;
-  await post(`${nodesByName.get(name).reading.origin}/api/${path}`);
-  if (path === "clicks") {
-    counted?.clicksByNode.set(name, (counted.clicksByNode.get(name) ?? 0) + 1);
-  }
-}
+export const write = (name, path) => post(`${nodesByName.get(name).reading.origin}/api/${path}`);
 
 /** Draws the copies, and returns whether they are equal and have every click of the latest partition. */
 export function showReplicas({ nodes, observers, hasTwoSides }, attempt) {
@@ -24,12 +19,16 @@ export function showReplicas({ nodes, observers, hasTwoSides }, attempt) {
   const shown = nodes.filter((node) => node.reading && !["killed", "stopped"].includes(node.state));
   const differs = VALUES.map((valueOf) => new Set(observers.map((node) => valueOf(node.reading.state))).size > 1);
   updateKeyed(element("replicas"), shown, (node) => node.name, (node) => createCopy(node, attempt), (copy, node) => updateCopy(copy, node, differs));
-  if (hasTwoSides && !hadTwoSides) {
-    tally = { before: agreedClicks, clicksByNode: new Map(), isOpen: true };
+  observers.forEach(({ name, reading: { state } }) => ownClicksByRun.set(state.run, { name, count: state.ownClicks }));
+  const clicks = Math.min(...observers.map((node) => node.reading.state.clicks));
+  if (nodes.every((node) => node.hasEnded)) {
+    beforeCut = null; // The counter lives in memory, so the next node starts at 0.
+  } else if (hasTwoSides && !hadTwoSides) {
+    beforeCut = agreed;
+  } else if (!hasTwoSides && !differs[0] && observers.length) {
+    agreed = { clicks, own: new Map(ownClicksByRun) };
   }
   hadTwoSides = hasTwoSides;
-  const clicks = Math.min(...observers.map((node) => node.reading.state.clicks));
-  agreedClicks = observers.length ? clicks : agreedClicks;
   const [tone, text] = observers.length ? describeMerge(differs.includes(true), hasTwoSides, clicks) : ["", ""];
   setAttributes(element("merge"), { class: `note ${tone}` });
   setText("merge", text);
@@ -37,17 +36,16 @@ export function showReplicas({ nodes, observers, hasTwoSides }, attempt) {
 }
 
 function describeMerge(areDifferent, hasTwoSides, clicks) {
-  const counts = [...(tally?.clicksByNode ?? [])];
-  const expected = counts.reduce((sum, [, count]) => sum + count, tally?.before ?? 0);
-  const sum = `${[`${tally?.before} before the cut`, ...counts.map(([name, count]) => `${count} on ${name}`)].join(" + ")} = ${expected}`;
+  const since = ([run, { name, count }]) => [name, count - (beforeCut.own.get(run)?.count ?? 0)];
+  const counts = beforeCut ? [...ownClicksByRun].map(since).filter(([, count]) => count).sort() : [];
+  const expected = counts.reduce((sum, [, count]) => sum + count, beforeCut?.clicks ?? 0);
+  const sum = `${[`${beforeCut?.clicks} before the cut`, ...counts.map(([name, count]) => `${count} on ${name}`)].join(" + ")} = ${expected}`;
   if (hasTwoSides) {
     return areDifferent ? ["doubt", "The copies differ. They merge when you heal the network, or when the losing side exits."] : ["", "Write on both sides of the cut."];
-  } else if (counts.length && clicks < expected) {
-    return ["doubt", `${sum}, but a copy has ${clicks}. A node that was removed hands over its writes when it exits, unless it is killed.`];
   } else if (areDifferent) {
     return ["doubt", "The copies are merging…"];
-  } else if (tally) {
-    tally.isOpen = false;
+  } else if (counts.length && clicks < expected) {
+    return ["doubt", `${sum}, but a copy has ${clicks}. A node that was removed hands over its writes when it exits, unless it is killed.`];
   }
   return ["good", counts.length && clicks === expected ? `Merged with nothing lost: ${sum}.` : "All copies are equal."];
 }

@@ -11,6 +11,7 @@ export function showSharding({ nodes, observers }) {
   showVisits(serving?.reading.state.visits);
   const allocation = serving?.reading.ring;
   if (!allocation) {
+    setText("ring-note", serving ? "" : "No node replies, so this is the last known ring.");
     return { moved: 0, orphans: 0, sharesByName: new Map() };
   }
   const hosts = allocation.owners.map((address) => nodes.find((node) => node.address === address));

@@ -11,7 +11,12 @@ export let isLauncherLost = false;
 
 const readings = new Map(); // The latest { origin, at, state, membership, ring } from each origin that is polled.
 
-const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+let isTourPlaying = false;
+
+/** The tour must see what happens next, even in a hidden tab. */
+export const setTourPlaying = (isPlaying) => (isTourPlaying = isPlaying);
+const isWatched = () => isTourPlaying || !document.hidden;
+const sleep =  (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
 async function get(url) {
   const response = await fetch(url, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
@@ -58,7 +63,7 @@ async function followNode(origin) {
   readings.set(origin, null);
   while (wantedOrigins().includes(origin)) {
     const pause = sleep(POLL_MILLIS);
-    if (!document.hidden) {
+    if (isWatched()) {
       try {
         const [state, picture] = await Promise.all([get(`${origin}/api/state`), get(`${origin}/console/picture?type=Counter`)]);
         readings.set(origin, { origin, at: performance.now(), state, ...picture });
@@ -77,7 +82,7 @@ export function follow(onRound) {
   (async () => {
     while (!isKnown || launcher) {
       const pause = sleep(2 * POLL_MILLIS);
-      if (!document.hidden) {
+      if (isWatched()) {
         try {
           launcher = await get("/control");
           [isKnown, isLauncherLost] = [true, false];
@@ -89,7 +94,7 @@ export function follow(onRound) {
     }
   })();
   setInterval(() => {
-    if (isKnown && !document.hidden) {
+    if (isKnown && isWatched()) {
       new Set(wantedOrigins()).forEach((origin) => readings.has(origin) || followNode(origin));
       onRound();
     }

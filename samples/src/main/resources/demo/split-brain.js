@@ -14,7 +14,7 @@ let latest = "";
 let wasOpen = false;
 
 export function showSplitBrain({ nodes, observers, isCut, hasTwoSides }, launcher) {
-  const live = nodes.filter((node) => !node.hasEnded && node.state !== "starting");
+  const live = nodes.filter((node) => !node.hasEnded && node.state !== "starting" && (observers.length || node.state === "paused"));
   const sides = isCut ? [false, true].map((side) => live.filter((node) => node.cutOff === side)) : [true, false].map((has) => live.filter((node) => holdsLease(node) === has));
   setChildren("sides", sides.filter((side) => side.length).map((side) => describeSide(side, isCut)));
   const isOpen = hasTwoSides || live.some((node) => node.state === "paused");

@@ -1,7 +1,7 @@
 // The tour. It presses the same controls as a visitor, and waits for what the nodes report before it says so.
 import { listNames } from "./model.js";
 import { write } from "./replicas.js";
-import { control } from "./sources.js";
+import { control, launcher } from "./sources.js";
 
 const STEP_TIMEOUT_MILLIS = 90000;
 const READING_MILLIS = 3500;
@@ -26,11 +26,30 @@ export async function playTour(current, say, signal) {
   const isSettled = ({ orphans }) => alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
 
   say("membership", "Each node probes another five times a second. The green arc is its lease, which a majority keeps renewing.");
-  await restore(current, alive);
+  await restore(current, alive, until);
   await sleep(READING_MILLIS);
   await until(isSettled);
 
   const [near, far] = [alive()[0].name, alive().at(-1).name];
+  if (launcher.canCut) {
+    await playPartition(near, far, { alive, find, say, sleep, until });
+  } else {
+    say("sharding", `This machine cannot cut the network, so the tour skips the partition. ${far} stops, and joins again.`);
+    await control(`stop/${far}`);
+    await until(() => !find(far) || find(far).hasEnded);
+    await control("add");
+  }
+  const shareOf = ({ name }) => current().sharesByName.get(name) ?? 0;
+  await until((model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1);
+  say("sharding", `${current().moved} shards moved to ${far}, and all others stayed. Next, ${near} is killed with kill -9.`);
+  await sleep(READING_MILLIS);
+  await control(`kill/${near}`);
+  await until(({ orphans, sharesByName }) => orphans === 0 && !sharesByName.has(near));
+  say("sharding", `The ${current().moved} shards of ${near} have new owners, and a replacement is starting. Now it is your turn.`);
+  await control("add");
+}
+
+async function playPartition(near, far, { alive, find, say, sleep, until }) {
   await control(`cut/${far}`);
   say("membership", `${far} is cut off. Its probes go unanswered, the others’ suspicion rises, and its lease runs down.`);
   await until(() => !find(far).hasLease);
@@ -62,18 +81,10 @@ export async function playTour(current, say, signal) {
   await sleep(1.5 * READING_MILLIS);
 
   say("sharding", `The network is back. ${far} restarts, joins as a new member, and takes over its share of the ring.`);
-  const shareOf = ({ name }) => current().sharesByName.get(name) ?? 0;
-  await until((model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1);
-  say("sharding", `${current().moved} shards moved to ${far}, and all others stayed. Next, ${near} is killed with kill -9.`);
-  await sleep(READING_MILLIS);
-  await control(`kill/${near}`);
-  await until(({ orphans, sharesByName }) => orphans === 0 && !sharesByName.has(near));
-  say("sharding", `The ${current().moved} shards of ${near} have new owners, and a replacement is starting. Now it is your turn.`);
-  await control("add");
 }
 
 /** Undoes what the visitor has done, because the tour needs three healthy nodes. */
-async function restore(current, alive) {
+async function restore(current, alive, until) {
   if (current().isCut) {
     await control("heal");
   }
@@ -82,5 +93,6 @@ async function restore(current, alive) {
   }
   for (let count = current().nodes.filter((node) => !["killed", "stopped", "stopping"].includes(node.state)).length; count < 3; count++) {
     await control("add");
+    await until(() => alive().some((node) => node.state === "running")); // The others need a seed.
   }
 }

@@ -35,6 +35,7 @@ function showSeats() {
     seat.disabled = Boolean(order);
     seat.checked &&= !order;
     seat.parentElement.className = !order ? "" : order === openOrder ? "held" : session.orders.includes(order) ? "mine" : "taken";
+    seat.title = { held: "Held for you", mine: "Yours", taken: "Taken" }[seat.parentElement.className] ?? "";
   }
   element("hold").disabled = Boolean(openOrder);
 }
@@ -87,6 +88,7 @@ async function post(path, successText = "") {
 /** Watches the order during the request, and reads its status once more afterward. */
 async function advanceOrder(action) {
   const order = openOrder;
+  element("order").focus(); // The button is about to be disabled.
   isRequestPending = true;
   watchOrder(order);
   await post(`/orders/${order}/${action}`);
@@ -105,6 +107,8 @@ element("hold").onclick = async () => {
     element("message").textContent = "Choose some seats first.";
     return;
   }
+  element("order").textContent = "Working…";
+  element("order").focus();
   const order = (openOrder = newId());
   session.orders.push(order);
   saveSession();
@@ -115,6 +119,8 @@ element("hold").onclick = async () => {
   watchOrder(order);
 };
 
+// The order may have been checked out elsewhere, as with curl.
+addEventListener("focus", () => openOrder && !stopWatchingOrder && !isRequestPending && watchOrder(openOrder));
 saveSession();
 showBalance();
 listenWhileVisible("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });

@@ -72,7 +72,7 @@ public final class TimelineRecorder {
         SortedMap<String, Integer> current = sharding.localShards();
         current.forEach((type, count) -> {
             int before = localShards.getOrDefault(type, 0);
-            if (before != count) {
+            if (before != count && !type.startsWith("muster-")) {
                 timeline.record("shard", "this node hosts " + count + " shards of " + type + ", before " + before);
             }
         });

@@ -36,7 +36,7 @@ class Ring {
     if (content !== this.#drawn) {
       this.#drawn = content;
       const shares = [...Ring.#groupShards(current, () => true)].map(([owner, shards]) => {
-        return { owner, shards, ...(owner ? styleOf(owner) : { name: "no owner", color: "var(--line)" }) };
+        return { owner, shards, ...(owner ? styleOf(owner) : { name: "not in use", color: "var(--line)" }) };
       });
       shares.sort((a, b) => !a.owner - !b.owner || a.name.localeCompare(b.name, "en", { numeric: true }));
       this.#drawShares(shares, entities, hasMoved);

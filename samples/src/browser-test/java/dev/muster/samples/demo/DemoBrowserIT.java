@@ -123,6 +123,20 @@ class DemoBrowserIT {
     }
 
     @Test
+    void a_control_ends_the_tour_and_a_node_that_is_stopped_beyond_the_cut_hands_over_its_clicks() throws Exception {
+        press("Play the tour");
+        press("Cut off n3");
+        assertThat(page.locator("#tour")).hasText("Play the tour");
+        press("+1 on n3");
+        assertThat(page.locator("#replicas .count")).hasText(new String[] {"0", "0", "1"});
+
+        press("Stop n3");
+
+        assertThat(page.locator("#merge")).hasText("Merged with nothing lost: 0 before the cut + 1 on n3 = 1.");
+        assertThat(stateOf("n1").clicks()).isEqualTo(1);
+    }
+
+    @Test
     void a_paused_node_is_removed_and_returns_on_a_dark_phone_without_motion_or_a_mouse() throws Exception {
         Object light = page.evaluate("getComputedStyle(document.body).backgroundColor");
         page.setViewportSize(320, 640);

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** The node processes of one demo. They all run on this machine and share one journal. Thread safe. */
 final class DemoCluster implements AutoCloseable {
@@ -33,6 +34,9 @@ final class DemoCluster implements AutoCloseable {
             .build();
     private final List<DemoNodeProcess> nodes = new ArrayList<>();
     private final List<String> jvmFlags;
+    /** The node that was last started to form the cluster again, after all others had gone. */
+    private @Nullable DemoNodeProcess founder;
+
     private int lastNumber;
     private boolean isClosed;
 
@@ -110,8 +114,12 @@ final class DemoCluster implements AutoCloseable {
                 .toList();
         if (live.size() >= MAX_NODES) {
             throw new IllegalStateException("The demo runs at most " + MAX_NODES + " nodes on one machine");
-        } else if (seeds.isEmpty() && !live.isEmpty()) {
-            throw new IllegalStateException("Wait until " + live.get(0).name() + " has formed the cluster");
+        } else if (seeds.isEmpty() && founder != null && founder.isAlive()) {
+            throw new IllegalStateException("Wait until " + founder.name() + " has formed the cluster");
+        } else if (seeds.isEmpty()) {
+            live.forEach(DemoNodeProcess::kill); // They are waiting for seeds that have died.
+            founder = launch(name, seeds);
+            return founder;
         }
         return launch(name, seeds);
     }

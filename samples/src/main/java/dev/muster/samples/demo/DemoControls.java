@@ -31,7 +31,7 @@ final class DemoControls {
     private final PrintStream out;
 
     /** The processes, which the page receives as JSON. */
-    record View(List<ProcessView> nodes, int graceSeconds) {}
+    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut) {}
 
     /** One process. Its node id, cluster address and page are empty unless it has come up. */
     record ProcessView(String name, String state, long pid, String run, String address, String web, boolean cutOff) {}
@@ -45,7 +45,9 @@ final class DemoControls {
 
     View view() {
         return new View(
-                cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(), GRACE_SECONDS);
+                cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(),
+                GRACE_SECONDS,
+                cluster.network().unavailableReason().isEmpty());
     }
 
     private ProcessView toView(DemoNodeProcess node) {
@@ -137,15 +139,17 @@ final class DemoControls {
     }
 
     private synchronized void restartUnlessPartitioned() {
-        if (!cluster.network().isPartitioned()) {
+        if (cluster.liveNodes().stream().noneMatch(node -> cluster.network().isIsolated(node.name()))) {
             restartExitedNodes();
         }
     }
 
-    /** Leaves out a node that never came up, which would fail again. */
+    /** Leaves out a node that never came up, which would fail again, and one that is beyond the cut. */
     private void restartExitedNodes() {
         for (DemoNodeProcess node : cluster.allNodes()) {
-            if (node.state() == State.EXITED && node.addresses().isPresent()) {
+            if (node.state() == State.EXITED
+                    && node.addresses().isPresent()
+                    && !cluster.network().isIsolated(node.name())) {
                 try {
                     start(node.name());
                 } catch (IOException | IllegalStateException e) {

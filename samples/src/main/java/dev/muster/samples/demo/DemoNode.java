@@ -10,6 +10,7 @@ import dev.muster.samples.Counter;
 import dev.muster.sharding.EntitySettings;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -91,16 +92,20 @@ public final class DemoNode {
     }
 
     /**
-     * Handles the lines that the parent process writes to standard input. When the input closes, the process exits
-     * within a few seconds, even if the node is still starting or hangs during shutdown.
+     * Handles the lines that the parent process writes to standard input. When the input closes, the node stops. If it is still starting, or the parent is gone, the process exits within a few seconds in any case.
      */
     private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
+        Optional<ProcessHandle> parent = ProcessHandle.current().parent();
         Thread watcher = new Thread(
                 () -> {
                     ChildJvm.readParentLines(line -> markReportedMemberExited(line, runningNode.get()));
                     stopSignal.countDown();
                     try {
-                        TimeUnit.SECONDS.sleep(SHUTDOWN_TIMEOUT_SECONDS);
+                        // A node that is cut off needs longer, because it hands over its writes last.
+                        do {
+                            TimeUnit.SECONDS.sleep(SHUTDOWN_TIMEOUT_SECONDS);
+                        } while (runningNode.get() != null
+                                && parent.filter(ProcessHandle::isAlive).isPresent());
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }

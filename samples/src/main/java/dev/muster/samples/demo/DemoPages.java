@@ -25,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /** The web page of one node and the HTTP API behind it. */
@@ -65,6 +66,7 @@ final class DemoPages implements AutoCloseable {
     private final Node node;
     private final String name;
     private final CounterHandle clicks;
+    private final AtomicLong ownClicks = new AtomicLong();
     private final SetHandle<String> fruit;
     private final RegisterHandle<String> weather;
     private final Presence room;
@@ -171,6 +173,7 @@ final class DemoPages implements AutoCloseable {
 
     private WebResponse incrementClicks() {
         clicks.increment();
+        ownClicks.incrementAndGet();
         return WebResponse.json(DemoState.toJson(new DemoState.Total(clicks.value())));
     }
 
@@ -188,6 +191,7 @@ final class DemoPages implements AutoCloseable {
                 node.self().node().toString(),
                 new DemoState.Visits(visits.total(), visitsOwner.name(), visits.isLive() && visitsOwner.isAvailable()),
                 clicks.value(),
+                ownClicks.get(),
                 fruit.values().stream().sorted().toList(),
                 weather.value().orElse(""),
                 node.membership().members().stream()

@@ -13,6 +13,7 @@ class DemoStateTest {
             "127.0.0.1:1#a",
             new DemoState.Visits(7, "n2", true),
             3,
+            1,
             List.of("pear"),
             "sun",
             List.of(new DemoState.MemberView("n1", "127.0.0.1:1", "up", true, "http://127.0.0.1:2", 42)),
