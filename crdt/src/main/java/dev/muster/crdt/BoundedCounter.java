@@ -11,6 +11,7 @@ import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -372,5 +373,41 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         if (amount < 1) {
             throw new IllegalArgumentException("amount must be positive, was " + amount);
         }
+    }
+
+    /**
+     * Returns the delta with which {@code replica} claims the rights that it is going to take over, by releasing their
+     * replicas itself. It must not {@linkplain #retired take them over} before all members have the claim. Otherwise it
+     * could spend them behind a partition, while its successor takes them over too.
+     */
+    @Internal
+    public Delta claimed(long replica, CausalContext departed) {
+        SortedMap<Long, Account> accounts = readAccounts();
+        Account own = accountOf(accounts, replica);
+        List<Long> unclaimed = accounts.keySet().stream()
+                .filter(other -> writes.dotsBy(other).leq(departed)
+                        && isReleased(accounts, other)
+                        && totalRights(accounts, other) > 0
+                        && !own.released.contains(other))
+                .toList();
+        return unclaimed.isEmpty() ? Delta.EMPTY : writeAccount(accounts, replica, own.withReleased(unclaimed));
+    }
+
+    /**
+     * Returns the departed replicas that may have spent what they had claimed, together with the replicas that they
+     * claimed.
+     */
+    @Internal
+    public List<Long> findUnsettledClaims(CausalContext departed) {
+        SortedMap<Long, Account> accounts = readAccounts();
+        List<Long> replicas = new ArrayList<>();
+        accounts.forEach((claimant, account) -> {
+            if (writes.dotsBy(claimant).leq(departed) && !isReleased(accounts, claimant)) {
+                account.released.stream()
+                        .filter(claimed -> accounts.containsKey(claimed) && totalRights(accounts, claimed) > 0)
+                        .forEach(claimed -> replicas.addAll(List.of(claimant, claimed)));
+            }
+        });
+        return replicas;
     }
 }

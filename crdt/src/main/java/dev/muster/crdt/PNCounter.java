@@ -6,6 +6,7 @@ import dev.muster.crdt.CounterContent.Takeover;
 import dev.muster.crdt.CounterContent.Total;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
@@ -278,9 +279,19 @@ public record PNCounter(Shard shard, DotStore writes) {
         if (own.isEmpty() || needed.equals(decoded.resets)) {
             return Delta.EMPTY;
         }
+        // A total that never arrived counts as seen from now on, so that it stays undone if it is handed over later.
+        CausalContext.Builder replaced = new CausalContext.Builder().add(own);
+        decoded.resets.forEach((writer, seen) -> {
+            Dot dot = new Dot(writer, seen.sequence());
+            if (!needed.containsKey(writer)
+                    && writer != replica
+                    && !shard.context().contains(dot)) {
+                replaced.add(dot);
+            }
+        });
         return needed.isEmpty()
-                ? shard.removed(replica, own)
-                : shard.written(replica, writes.key(), new Reset(needed).encode(), own);
+                ? shard.removed(replica, replaced.build())
+                : shard.written(replica, writes.key(), new Reset(needed).encode(), replaced.build());
     }
 
     /** Returns the sum of all additions that have not been reset. It wraps around when it overflows a {@code long}. */

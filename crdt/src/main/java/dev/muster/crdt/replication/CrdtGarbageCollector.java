@@ -66,6 +66,9 @@ final class CrdtGarbageCollector {
     /** When the counters of each departed replica may be taken over. Until then, a hand-over can still reset them. */
     private final Map<Long, Long> takeoverAtNanos = new HashMap<>();
 
+    /** For each bounded counter, the account of this node that all members must have before it takes over rights. */
+    private final Map<Key, CausalContext> claims = new HashMap<>();
+
     private final int maxReplacements;
     private final SortedSet<Long> members = new TreeSet<>();
 
@@ -118,6 +121,7 @@ final class CrdtGarbageCollector {
         hasMembership = true;
         stableAtNanos = nowNanos + intervalNanos;
         areDeparturesFinal = false;
+        claims.clear();
         Arrays.fill(lastHashedShards, null);
         Set<Long> former = new TreeSet<>(members);
         members.clear();
@@ -311,14 +315,38 @@ final class CrdtGarbageCollector {
                                 shard,
                                 self.uid(),
                                 key,
-                                current ->
-                                        retirementDelta(current, key, key.type().isCounter() ? due : departed))));
+                                current -> key.type() == Key.Type.BOUNDED_COUNTER
+                                        ? claimOrRetire(neighbors, current, key, departed)
+                                        : retirementDelta(
+                                                current, key, key.type().isCounter() ? due : departed))));
                 written.add(shardNumber);
             }
         }
         waitingReplicas(nowNanos).stream()
                 .skip(MAX_WAITING_REPLICAS)
                 .forEach(replica -> takeoverAtNanos.put(replica, nowNanos));
+    }
+
+    private Delta claimOrRetire(Collection<Neighbor> neighbors, Shard shard, Key key, CausalContext departed) {
+        BoundedCounter counter = BoundedCounter.in(shard, key);
+        CausalContext settled = departed.without(counter.findUnsettledClaims(departed));
+        Delta claim = counter.claimed(self.uid(), settled);
+        if (!claim.isEmpty()) {
+            claims.remove(key);
+            return claim;
+        }
+        Delta retirement = counter.retired(self.uid(), settled);
+        // The current account has every claim, and stays the one to confirm while this node writes newer ones.
+        if (!retirement.isEmpty()
+                && !queryAndCheckConfirmed(
+                        neighbors,
+                        key.shard(),
+                        claims.computeIfAbsent(key, first -> shard.key(key).dotsBy(self.uid())),
+                        shard)) {
+            return Delta.EMPTY;
+        }
+        claims.remove(key);
+        return retirement;
     }
 
     /** Returns the departed replicas whose counters are not due for their takeover, the latest first. */

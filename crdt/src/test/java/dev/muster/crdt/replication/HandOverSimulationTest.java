@@ -29,12 +29,9 @@ class HandOverSimulationTest {
         IntStream.range(0, 20_000).parallel().forEach(seed -> new HandOverSchedule(seed).run());
     }
 
-    /**
-     * A transfer to a retired account, a reset beside a compaction, a late reset of a total that was split, and rights
-     * that are reclaimed beside a node of the previous release.
-     */
+    /** Each of these seeds has a race between a hand-over and a takeover, a compaction or the reclaiming of rights. */
     @ParameterizedTest
-    @ValueSource(ints = {1138, 4199, 4378, 7395})
+    @ValueSource(ints = {1138, 4199, 4378, 7395, 14992, 19244})
     void the_result_equals_the_model_in_rare_schedules(int seed) {
         new HandOverSchedule(seed).run();
     }
