@@ -92,6 +92,7 @@ final class CrdtGarbageCollector {
     private List<CausalContext> expiredContexts = recentContexts;
     private long recentSinceNanos;
 
+    private boolean isClaimPending;
     private long membersHash;
     private boolean isFirstMember = true;
     private long nextRunNanos;
@@ -159,7 +160,11 @@ final class CrdtGarbageCollector {
             }
             if (areAllInSync) {
                 compactCounters(neighbors, writtenShards);
+                isClaimPending = false;
                 retireDepartedReplicas(nowNanos, neighbors, writtenShards);
+                if (isClaimPending) {
+                    nextRunNanos = nowNanos + intervalNanos / 20; // A take may be waiting for the rights.
+                }
             }
         }
         return writtenShards;
@@ -333,16 +338,19 @@ final class CrdtGarbageCollector {
         Delta claim = counter.claimed(self.uid(), settled);
         if (!claim.isEmpty()) {
             claims.remove(key);
+            isClaimPending = true;
             return claim;
         }
         Delta retirement = counter.retired(self.uid(), settled);
         // The current account has every claim, and stays the one to confirm while this node writes newer ones.
+        CausalContext account =
+                claims.computeIfAbsent(key, first -> shard.key(key).dotsBy(self.uid()));
+        neighbors.forEach(neighbor -> neighbor.queryUnlessReported(key.shard(), account));
         if (!retirement.isEmpty()
-                && !queryAndCheckConfirmed(
-                        neighbors,
-                        key.shard(),
-                        claims.computeIfAbsent(key, first -> shard.key(key).dotsBy(self.uid())),
-                        shard)) {
+                && !neighbors.stream()
+                        .allMatch(neighbor -> account.leq(neighbor.seenDots(key.shard()))
+                                || neighbor.hasConfirmed(key.shard(), account, shard.context()))) {
+            isClaimPending = true;
             return Delta.EMPTY;
         }
         claims.remove(key);
