@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
 
 /** Combines {@link ActivationTracker} with a store in the Cassandra server that the test has started. */
@@ -33,9 +34,11 @@ final class OnCassandra implements NodeSetup {
 
     /** Opens a session for inspecting the tables. */
     static CqlSession connect() {
-        String[] address = addresses()[0].split(":", -1);
         return CqlSession.builder()
-                .addContactPoint(new InetSocketAddress(address[0], Integer.parseInt(address[1])))
+                .addContactPoints(Stream.of(addresses())
+                        .map(address -> address.split(":", -1))
+                        .map(address -> new InetSocketAddress(address[0], Integer.parseInt(address[1])))
+                        .toList())
                 .withLocalDatacenter(CassandraServer.DATACENTER)
                 .build();
     }

@@ -2,11 +2,21 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.datastax.oss.driver.api.core.ConsistencyLevel;
+import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import dev.muster.cassandra.CassandraRing;
+import dev.muster.cassandra.Nodetool;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.cassandra.SchemaCommand;
+import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.View;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
 import dev.muster.suites.Payments.Outcome;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
@@ -15,6 +25,8 @@ import dev.muster.testkit.Formation;
 import dev.muster.testkit.NodeSetup;
 import java.io.IOException;
 import java.io.Serializable;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,17 +34,20 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Three nodes move money on three Cassandra servers with three replicas, while servers and nodes fail. At most one
@@ -41,13 +56,19 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("chaos")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@ClusterTest(nodes = 3, formation = Formation.TOGETHER, entities = Account.class, setup = RingFaults.Setup.class)
+@ClusterTest(nodes = 3, formation = Formation.TOGETHER, setup = RingFaults.Setup.class)
 abstract class RingFaults {
     /** At three payments a second, this outlasts the time that Cassandra takes to mark a frozen server down. */
     private static final int LONG_PHASE = 75;
 
     private static final int SHORT_PHASE = 20;
     private static final int REPEAT_EVERY = 20;
+    private static final Path VIEW_DATABASE = Path.of("target", "ring-views.url");
+    private static final View<AccountRow> BALANCES = View.ofEvents(
+            "balances",
+            Account.class,
+            AccountRow.class,
+            (id, balance) -> Optional.of(new AccountRow(id, balance.cents(), balance.legs())));
 
     private final List<Outcome> unexpectedFailures = new ArrayList<>();
     private CassandraRing ring;
@@ -57,15 +78,49 @@ abstract class RingFaults {
         @Override
         public void prepare(String name, Node.Builder node) {
             new OnCassandra().prepare(name, node);
-            node.consumer("legs", Account.class, event -> ConsumedEvents.append(event));
+            PGSimpleDataSource rows = new PGSimpleDataSource();
+            try {
+                rows.setUrl(Files.readString(VIEW_DATABASE));
+            } catch (IOException noDatabase) {
+                throw new UncheckedIOException(noDatabase);
+            }
+            node.entity(Account.class, Account::new, EntitySettings.defaults().withGroupCommit())
+                    .entity(Receipt.class, Receipt::new)
+                    .viewDatabase(rows)
+                    .view(BALANCES)
+                    .consumer("legs", Account.class, event -> ConsumedEvents.append(event));
         }
     }
+
+    /** Stores a text and then erases it. */
+    static final class Receipt extends EventSourcedEntity<Receipt, String, Receipt.Printed> {
+        record Printed(String text) {}
+
+        record Print() implements Request<Receipt, Void> {}
+
+        record Shred() implements Request<Receipt, Void> {}
+
+        Receipt() {
+            super("");
+            on(Print.class, print -> persist(new Printed(id())).thenDone());
+            on(Shred.class, shred -> forget().thenDone());
+        }
+
+        @Override
+        protected String apply(String text, Printed printed) {
+            return printed.text();
+        }
+    }
+
+    record AccountRow(String account, long cents, long legs) {}
 
     abstract CassandraRing.Options options();
 
     @BeforeAll
     void startRing(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws IOException, InterruptedException {
         OnCassandra.requireServer();
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        Files.writeString(VIEW_DATABASE, PostgresqlServer.shared().createDatabase());
         ConsumedEvents.clear();
         ring = CassandraRing.start(folder, options());
         String servers = String.join(",", ring.addresses());
@@ -105,6 +160,7 @@ abstract class RingFaults {
         try (Payments payments = new Payments(cluster.nodes())) {
             requireSuccess(cluster, payments, "all servers up", SHORT_PHASE);
             failServers(cluster, payments);
+            maintainServers(cluster, payments);
             killNodeAndFreezeServer(cluster, payments);
             pauseNodeAndKillServer(cluster, payments);
             payments.stop();
@@ -128,6 +184,15 @@ abstract class RingFaults {
         requireSuccess(cluster, payments, "server 2 killed", SHORT_PHASE);
         ring.server(2).restart();
         requireSuccess(cluster, payments, "server 2 restarted", SHORT_PHASE);
+    }
+
+    private void maintainServers(Cluster cluster, Payments payments) throws IOException, InterruptedException {
+        ring.server(2).replace();
+        requireSuccess(cluster, payments, "server 2 replaced", SHORT_PHASE);
+        new Nodetool(ring.server(3).pid()).repair("muster");
+        requireSuccess(cluster, payments, "repaired", 0);
+        ring.servers().forEach(server -> new Nodetool(server.pid()).compact("muster"));
+        requireSuccess(cluster, payments, "compacted", SHORT_PHASE);
     }
 
     private void killNodeAndFreezeServer(Cluster cluster, Payments payments) throws IOException, InterruptedException {
@@ -166,6 +231,19 @@ abstract class RingFaults {
 
     /** Failures are collected instead of thrown, so that the audit still runs. */
     private void requireSuccess(Cluster cluster, Payments payments, String phase, int count) {
+        String receipt = "r" + payments.sent();
+        cluster.node("n1")
+                .call(
+                        node -> {
+                            EntityRef<Receipt> entity = node.entity(Receipt.class, receipt);
+                            entity.ask(new Receipt.Print(), Cluster.PATIENCE)
+                                    .toCompletableFuture()
+                                    .join();
+                            return entity.ask(new Receipt.Shred(), Cluster.PATIENCE)
+                                    .toCompletableFuture()
+                                    .join();
+                        },
+                        Cluster.PATIENCE);
         int target = payments.sent() + count;
         cluster.await(count + " more payments are sent", Cluster.PATIENCE, () -> payments.sent() >= target);
         endPhase(cluster, payments, phase).stream()
@@ -233,6 +311,29 @@ abstract class RingFaults {
         assertThat(stored.events()).as("stored events").containsExactlyInAnyOrderElementsOf(expected);
         assertThat(stored.balances()).as("balances computed from the store").isEqualTo(balances);
         assertThat(byAccount(ConsumedEvents.distinct())).as("consumed events").isEqualTo(byAccount(stored.events()));
+        cluster.await(
+                "the view has every balance",
+                Cluster.PATIENCE,
+                () -> balances.entrySet().stream()
+                        .filter(account -> account.getValue().legs() > 0)
+                        .allMatch(account -> {
+                            String id = account.getKey();
+                            return account.getValue()
+                                    .equals(auditor.call(node -> node.view(BALANCES)
+                                            .get(id)
+                                            .toCompletableFuture()
+                                            .join()
+                                            .map(row -> new Account.Balance(row.cents(), row.legs()))
+                                            .orElse(null)));
+                        }));
+        try (CqlSession session = OnCassandra.connect()) {
+            SimpleStatement scan = SimpleStatement.newInstance("SELECT persistence_id, payload FROM muster.event")
+                    .setConsistencyLevel(ConsistencyLevel.QUORUM)
+                    .setTimeout(Cluster.PATIENCE);
+            assertThat(session.execute(scan).all())
+                    .as("events of erased receipts")
+                    .noneMatch(row -> row.getString(0).startsWith("Receipt|") && !row.isNull(1));
+        }
         System.out.println("ring: " + outcomes.size() + " payments, " + events + " events stored and consumed");
     }
 

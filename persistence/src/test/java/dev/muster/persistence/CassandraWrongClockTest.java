@@ -223,7 +223,9 @@ class CassandraWrongClockTest {
 
     private static List<Long> events(String persistenceId) {
         return cql
-                .execute("SELECT sequence_nr FROM clocks.event WHERE persistence_id = ? ALLOW FILTERING", persistenceId)
+                .execute(
+                        "SELECT sequence_nr FROM clocks.event WHERE persistence_id = ? AND sequence_nr > 0 ALLOW FILTERING",
+                        persistenceId)
                 .all()
                 .stream()
                 .filter(row -> !row.isNull(0))

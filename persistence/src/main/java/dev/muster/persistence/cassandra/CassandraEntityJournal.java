@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
@@ -58,7 +59,7 @@ final class CassandraEntityJournal implements EntityJournal {
         static Services of(ActorSystem system) {
             CassandraSession session = CassandraSession.of(system);
             StoreClock clock = StoreClock.of(system);
-            PartitionStore partitions = new CassandraPartitionStore(session);
+            PartitionStore partitions = session.partitions();
             EventIndex index = new EventIndexTables(session);
             return new Services(
                     session,
@@ -81,7 +82,9 @@ final class CassandraEntityJournal implements EntityJournal {
 
     @Override
     public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
-        return getOrOpenLog()
+        return services.session()
+                .requireNotRestored()
+                .thenCompose(intact -> getOrOpenLog())
                 .thenCompose(log -> log.acquireFence(fromSequenceNr)
                         .thenCompose(highest -> isIndexed()
                                 ? reindexLastWriteOrFail(log).thenApply(indexed -> highest)
@@ -212,8 +215,10 @@ final class CassandraEntityJournal implements EntityJournal {
         return isDeleted
                 ? CompletableFuture.completedFuture(true)
                 : log.findPartitionNumber(highest)
-                        .thenCompose(partition ->
-                                LastWrite.read(services.session(), new PartitionKey(persistenceId, partition)))
+                        .thenCompose(partition -> LastWrite.read(
+                                services.session(),
+                                new PartitionKey(persistenceId, partition),
+                                log.cachedLastPartition().head().deletedTo()))
                         .thenCompose(last -> {
                             if (last.equals(LastWrite.NONE)) {
                                 return CompletableFuture.completedFuture(true);
@@ -255,21 +260,27 @@ final class CassandraEntityJournal implements EntityJournal {
 
         private static final String SELECT_EVENTS =
                 "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
-                        + " WHERE persistence_id = ? AND partition_nr = ? ORDER BY sequence_nr DESC";
+                        + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? ORDER BY sequence_nr DESC";
         /** Most writes contain one event, so two rows usually suffice to find the start of the last write. */
-        private static final int PAGE_SIZE = 2;
+        private static final PageSize FIRST_PAGE = new PageSize(2);
 
         boolean hasEvents() {
             return last > 0;
         }
 
-        static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition) {
-            return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr())
-                    .thenCompose(query -> session.execute(query.setPageSize(PAGE_SIZE)))
-                    .thenCompose(page -> scanBackToStartOfLastWrite(page, NONE));
+        static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition, long deletedTo) {
+            return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr(), deletedTo)
+                    .thenCompose(query -> read(session, query, FIRST_PAGE, NONE));
         }
 
-        private static CompletableFuture<LastWrite> scanBackToStartOfLastWrite(AsyncResultSet page, LastWrite known) {
+        private static CompletableFuture<LastWrite> read(
+                CassandraSession session, BoundStatement query, PageSize size, LastWrite known) {
+            return session.readPage(query, size)
+                    .thenCompose(page -> scanBackToStartOfLastWrite(session, query, page, known));
+        }
+
+        private static CompletableFuture<LastWrite> scanBackToStartOfLastWrite(
+                CassandraSession session, BoundStatement query, AsyncResultSet page, LastWrite known) {
             LastWrite write = known;
             for (Row row : page.currentPage()) {
                 long sequenceNr = row.getLong("sequence_nr");
@@ -284,12 +295,14 @@ final class CassandraEntityJournal implements EntityJournal {
                     write = new LastWrite(sequenceNr, Math.max(sequenceNr, write.last()), millis);
                 }
             }
-            LastWrite soFar = write;
+            PageSize size = PageSize.of(page);
             return page.hasMorePages()
-                    ? page.fetchNextPage()
-                            .toCompletableFuture()
-                            .thenCompose(next -> scanBackToStartOfLastWrite(next, soFar))
-                    : completedFuture(soFar);
+                    ? read(
+                            session,
+                            query.setPagingState(page.getExecutionInfo().getPagingState()),
+                            size.nextAfter(size.rows(), 0),
+                            write)
+                    : completedFuture(write);
         }
     }
 }

@@ -29,7 +29,7 @@ final class CassandraErasures implements Erasures {
     private static final String SELECT_HEADS = "SELECT DISTINCT " + TOKEN
             + ", persistence_id, partition_nr, owner_epoch, highest, opened_at, deleted_to FROM ${keyspace}.event";
     private static final String SELECT_EVENT = "SELECT sequence_nr FROM ${keyspace}.event"
-            + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr <= ? LIMIT 1";
+            + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > 0 AND sequence_nr <= ? LIMIT 1";
     private static final String SELECT_SNAPSHOT =
             "SELECT serializer_id FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr < ? LIMIT 1";
 

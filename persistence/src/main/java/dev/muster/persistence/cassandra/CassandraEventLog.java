@@ -7,6 +7,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
+import dev.muster.persistence.cassandra.IndexedEventReader.Part;
 import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexFollower;
@@ -19,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.japi.Pair;
@@ -44,6 +45,8 @@ public final class CassandraEventLog implements ConsumerLog {
     private static final int PARALLEL_ENTRIES_PER_STRIPE = 8;
 
     private static final int PARALLEL_ENTRIES = 32;
+    private static final int MAX_PREFETCHED_BYTES = 128 << 10;
+    private static final int MAX_PART_BYTES = 1 << 20;
     private static final int MAX_REQUESTS_PER_NODE = 64;
     private static final Duration IDLE_CLOSE_INTERVAL = Duration.ofMinutes(1);
 
@@ -93,7 +96,10 @@ public final class CassandraEventLog implements ConsumerLog {
 
     @Override
     public Source<EntityEvent<Object>, NotUsed> follow(Selection selection, EventOffset after) {
-        return stream(selection, after, (store, entry) -> eventReader.read(store, entry, selection.includesErasures()));
+        return stream(
+                selection,
+                after,
+                (store, entry, maxBytes) -> eventReader.read(store, entry, selection.includesErasures(), maxBytes));
     }
 
     private Source<EntityEvent<Object>, NotUsed> events(
@@ -101,12 +107,10 @@ public final class CassandraEventLog implements ConsumerLog {
         return stream(new Selection(entityType, slices, stripe, false), after, this::loadEvents);
     }
 
-    private Source<EntityEvent<Object>, NotUsed> stream(
-            Selection selection,
-            EventOffset after,
-            BiFunction<StoreIdentity, IndexEntry, CompletableFuture<List<EntityEvent<Object>>>> load) {
+    private Source<EntityEvent<Object>, NotUsed> stream(Selection selection, EventOffset after, Loader loader) {
         String entityType = selection.entityType();
         SliceStripe stripe = selection.stripe();
+        AtomicBoolean areWritesLarge = new AtomicBoolean();
         return Source.completionStage(clock.whenMeasured().thenCompose(measured -> session.storeIdentity()))
                 .flatMapConcat(store -> Source.completionStage(parseStartOffset(store, after))
                         .flatMapConcat(start -> streamSecondsWithIndexEntries(entityType, start.second())
@@ -122,9 +126,42 @@ public final class CassandraEventLog implements ConsumerLog {
                                                         && selection.slices().equals(Slices.ALL)
                                                 ? PARALLEL_ENTRIES
                                                 : PARALLEL_ENTRIES_PER_STRIPE,
-                                        entry -> load.apply(store, entry))
-                                .mapConcat(events -> events)
+                                        entry -> prefetch(loader, store, entry, areWritesLarge))
+                                .flatMapConcat(part -> streamFrom(part, loader, store, areWritesLarge))
                                 .statefulMapConcat(() -> newDeduplicator(start))));
+    }
+
+    private interface Loader {
+        CompletableFuture<Part> load(StoreIdentity store, IndexEntry entry, long maxBytes);
+    }
+
+    /**
+     * Loads a small write ahead of its turn. A large one is dropped again, and those that follow it are not even tried.
+     */
+    private static CompletableFuture<Part> prefetch(
+            Loader loader, StoreIdentity store, IndexEntry entry, AtomicBoolean areWritesLarge) {
+        Part postponed = new Part(List.of(), 0, entry);
+        return areWritesLarge.get()
+                ? completedFuture(postponed)
+                : loader.load(store, entry, MAX_PREFETCHED_BYTES)
+                        .thenApply(part -> part.bytes() < MAX_PREFETCHED_BYTES ? part : postponed);
+    }
+
+    /** Emits the events of a part, and loads the rest of its write as they are consumed. */
+    private static Source<EntityEvent<Object>, NotUsed> streamFrom(
+            Part part, Loader loader, StoreIdentity store, AtomicBoolean areWritesLarge) {
+        if (part.rest() == null) {
+            return Source.from(part.events());
+        }
+        return Source.<Optional<IndexEntry>, List<EntityEvent<Object>>>unfoldAsync(
+                        Optional.of(part.rest()),
+                        rest -> rest.isEmpty()
+                                ? completedFuture(Optional.empty())
+                                : loader.load(store, rest.get(), MAX_PART_BYTES).thenApply(next -> {
+                                    areWritesLarge.set(next.bytes() >= MAX_PREFETCHED_BYTES);
+                                    return Optional.of(Pair.create(Optional.ofNullable(next.rest()), next.events()));
+                                }))
+                .mapConcat(events -> events);
     }
 
     private Source<Long, NotUsed> streamSecondsWithIndexEntries(String entityType, long fromSecond) {
@@ -142,14 +179,14 @@ public final class CassandraEventLog implements ConsumerLog {
     }
 
     /** Loads events and gaps, and fails if an event cannot be deserialized. */
-    CompletableFuture<List<EntityEvent<Object>>> loadEvents(StoreIdentity store, IndexEntry entry) {
-        return eventReader.read(store, entry, false).thenCompose(events -> {
-            for (EntityEvent<Object> event : events) {
+    CompletableFuture<Part> loadEvents(StoreIdentity store, IndexEntry entry, long maxBytes) {
+        return eventReader.read(store, entry, false, maxBytes).thenCompose(part -> {
+            for (EntityEvent<Object> event : part.events()) {
                 if (!event.isGap() && event.event() instanceof Undecodable undecodable) {
                     return failedFuture(undecodable.cause());
                 }
             }
-            return completedFuture(events);
+            return completedFuture(part);
         });
     }
 

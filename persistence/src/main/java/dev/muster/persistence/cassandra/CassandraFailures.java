@@ -2,15 +2,22 @@ package dev.muster.persistence.cassandra;
 
 import com.datastax.oss.driver.api.core.AllNodesFailedException;
 import com.datastax.oss.driver.api.core.DriverException;
+import com.datastax.oss.driver.api.core.DriverTimeoutException;
 import com.datastax.oss.driver.api.core.NodeUnavailableException;
 import com.datastax.oss.driver.api.core.RequestThrottlingException;
 import com.datastax.oss.driver.api.core.connection.BusyConnectionException;
+import com.datastax.oss.driver.api.core.connection.FrameTooLongException;
 import com.datastax.oss.driver.api.core.cql.ExecutionInfo;
 import com.datastax.oss.driver.api.core.servererrors.BootstrappingException;
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
+import com.datastax.oss.driver.api.core.servererrors.ReadFailureException;
+import com.datastax.oss.driver.api.core.servererrors.ReadTimeoutException;
+import com.datastax.oss.driver.api.core.servererrors.UnauthorizedException;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.RevisionConflictException;
 import dev.muster.persistence.plugin.PluginFutures;
+import java.util.List;
 
 /** Classifies driver errors by whether the failed write may have been applied, and describes them for operators. */
 final class CassandraFailures {
@@ -42,7 +49,21 @@ final class CassandraFailures {
                 || error instanceof IllegalStateException);
     }
 
-    /** Describes a failed quorum read for an operator. */
+    /** Returns whether a smaller page might succeed where this read has failed. */
+    static boolean mayBeTooLarge(Throwable failure) {
+        if (failure instanceof AllNodesFailedException all) {
+            return all.getAllErrors().values().stream()
+                    .flatMap(List::stream)
+                    .anyMatch(CassandraFailures::mayBeTooLarge);
+        }
+        return failure instanceof DriverTimeoutException
+                || failure instanceof ReadTimeoutException
+                || failure instanceof ReadFailureException
+                || failure instanceof FrameTooLongException
+                || failure instanceof InvalidQueryException; // A guardrail on the page size.
+    }
+
+    /** Describes a failed quorum probe for an operator. */
     static String noQuorumMessage(String keyspace, Throwable failure) {
         Throwable cause = failure instanceof AllNodesFailedException all
                 ? all.getAllErrors().values().stream()
@@ -50,6 +71,10 @@ final class CassandraFailures {
                         .findFirst()
                         .orElse(failure)
                 : failure;
+        if (cause instanceof UnauthorizedException) {
+            return "Cassandra refuses this node's role (" + cause.getMessage()
+                    + "). Grant it SELECT and MODIFY on the keyspace [" + keyspace + "].";
+        }
         return "No quorum of the Cassandra keyspace [" + keyspace + "] responds (" + cause.getMessage()
                 + "). Check the servers and the replication factor with: nodetool status " + keyspace;
     }

@@ -22,8 +22,9 @@ import java.util.concurrent.CompletableFuture;
  * Scans one batch of a table's partitions for the ids of an entity type. Partitions are ordered by the hash of their
  * key (the token), so the scan passes over those of all types. Its position is the token, which reveals no id.
  *
- * <p>A journal can have many partitions, and is reported at partition 0, which is never removed. The static columns of
- * that partition usually show that the entity has data. Otherwise the scan looks up the journal's last partition.
+ * <p>A journal can have many partitions, and is reported at partition 0, or at its last one if the store has lost that.
+ * The static columns of partition 0 usually show that the entity has data. Otherwise the scan looks up the journal's
+ * last partition.
  */
 final class CassandraIdScan {
     /** A deleted state has three tombstones, and a server warns about a query that reads more than 1,000. */
@@ -41,7 +42,7 @@ final class CassandraIdScan {
 
     CassandraIdScan(CassandraSession session, long eventsPerPartition, String entityType, IdSource source) {
         this.session = session;
-        this.partitions = new CassandraPartitionStore(session);
+        this.partitions = session.partitions();
         this.eventsPerPartition = eventsPerPartition;
         this.prefix = entityType + '|';
         this.source = source;
@@ -100,10 +101,14 @@ final class CassandraIdScan {
             return completedFuture(false);
         } else if (source == IdSource.STATES) {
             return completedFuture(!row.isNull("serializer_id"));
-        } else if (row.getLong("partition_nr") != 0) {
-            return completedFuture(false);
         }
         long highest = row.getLong("highest");
+        long partitionNr = row.getLong("partition_nr");
+        if (partitionNr != 0) {
+            return highest / eventsPerPartition == partitionNr && hasStoredData(highest, row.getLong("deleted_to"))
+                    ? partitions.readHead(new PartitionKey(persistenceId, 0)).thenApply(FencedLog.Head.NONE::equals)
+                    : completedFuture(false);
+        }
         return highest < eventsPerPartition && hasStoredData(highest, row.getLong("deleted_to"))
                 ? completedFuture(true)
                 : hasStoredDataInLastPartition(persistenceId);
@@ -113,12 +118,13 @@ final class CassandraIdScan {
     private CompletableFuture<Boolean> hasStoredDataInLastPartition(String persistenceId) {
         FencedLog log = new FencedLog(persistenceId, partitions, eventsPerPartition, FencingMode.EVERY_WRITE, () -> {});
         return log.findLastPartition(1)
-                .thenCompose(last ->
-                        hasStoredData(last.highestSequenceNr(), last.head().deletedTo())
-                                ? completedFuture(true)
-                                : partitions
-                                        .readHighestSequenceNr(new PartitionKey(persistenceId, last.partitionNr()))
-                                        .thenApply(lastRow -> lastRow > last.highestSequenceNr()));
+                .thenCompose(last -> hasStoredData(
+                                last.highestSequenceNr(), last.head().deletedTo())
+                        ? completedFuture(true)
+                        : partitions
+                                .readHighestSequenceNr(
+                                        new PartitionKey(persistenceId, last.partitionNr()), last.highestSequenceNr())
+                                .thenApply(lastRow -> lastRow > last.highestSequenceNr()));
     }
 
     private static boolean hasStoredData(long highestSequenceNr, long deletedTo) {

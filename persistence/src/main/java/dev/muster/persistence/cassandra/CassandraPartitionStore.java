@@ -8,13 +8,17 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
+import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,8 @@ final class CassandraPartitionStore implements PartitionStore {
     private static final String WHERE_PARTITION = " WHERE persistence_id = ? AND partition_nr = ?";
     private static final String SELECT_HEAD =
             "SELECT owner_epoch, highest, opened_at, deleted_to FROM ${keyspace}.event" + WHERE_PARTITION + " LIMIT 1";
+    private static final String SELECT_HEADS =
+            "SELECT partition_nr, owner_epoch, highest, opened_at, deleted_to FROM ${keyspace}.event WHERE persistence_id = ? AND partition_nr IN ? PER PARTITION LIMIT 1 LIMIT 2";
     private static final String UPDATE_HEAD =
             "UPDATE ${keyspace}.event SET owner_epoch = ?, highest = ?, opened_at = ?, deleted_to = ?" + WHERE_PARTITION
                     + " IF owner_epoch = ? AND highest = ? AND opened_at = ? AND deleted_to = ?";
@@ -33,7 +39,19 @@ final class CassandraPartitionStore implements PartitionStore {
                     + " writer_uuid, adapter_manifest, timestamp, serializer_id, serializer_manifest, payload,"
                     + " metadata_serializer_id, metadata_manifest, metadata) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
+    /**
+     * Every read of a head goes on to the first live row, through all deleted ones. Row 0 ends that at once. Its write
+     * time beats the deletions of earlier releases, which have no lower bound.
+     */
+    private static final String DELETE_ROWS = "BEGIN UNLOGGED BATCH " + PageBreaks.INSERT_ROW
+            + " VALUES (?, ?, 0, 0) USING TIMESTAMP " + (Erasure.TIMESTAMP_MICROS + 1)
+            + "; DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS + WHERE_PARTITION
+            + " AND sequence_nr > 0 AND sequence_nr <= ?; APPLY BATCH";
+
+    private static final int MAX_REMEMBERED_PARTITIONS = 10_000;
+
     private final CassandraSession session;
+    private final Map<String, Long> latePartitions = new ConcurrentHashMap<>();
 
     CassandraPartitionStore(CassandraSession session) {
         this.session = session;
@@ -50,6 +68,16 @@ final class CassandraPartitionStore implements PartitionStore {
         return session.bind(SELECT_HEAD, partition.persistenceId(), partition.partitionNr())
                 .thenCompose(session::executeSerialRead)
                 .thenApply(CassandraPartitionStore::parseHead);
+    }
+
+    @Override
+    public CompletableFuture<Tail> readFirstPresent(String persistenceId, List<Long> partitionNrs) {
+        return session.queryAllRows(SELECT_HEADS, persistenceId, partitionNrs)
+                .thenApply(rows -> rows.stream()
+                        .map(row -> Tail.of(row.getLong("partition_nr"), parseHead(row)))
+                        .filter(found -> !found.head().equals(Head.NONE))
+                        .min(Comparator.comparingLong(Tail::partitionNr))
+                        .orElse(Tail.NEW));
     }
 
     @Override
@@ -96,12 +124,13 @@ final class CassandraPartitionStore implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition) {
+    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition, long above) {
         return session.execute(
                         "SELECT sequence_nr FROM ${keyspace}.event" + WHERE_PARTITION
-                                + " ORDER BY sequence_nr DESC LIMIT 1",
+                                + " AND sequence_nr > ? ORDER BY sequence_nr DESC LIMIT 1",
                         partition.persistenceId(),
-                        partition.partitionNr())
+                        partition.partitionNr(),
+                        above)
                 .thenApply(rows -> {
                     Row last = rows.one();
                     return last == null ? 0 : last.getLong(0);
@@ -111,23 +140,42 @@ final class CassandraPartitionStore implements PartitionStore {
     @Override
     public CompletableFuture<Boolean> deleteRowsOrFail(PartitionKey partition, long toSequenceNr) {
         return session.execute(
-                        "DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS + WHERE_PARTITION
-                                + " AND sequence_nr <= ?",
+                        DELETE_ROWS,
+                        partition.persistenceId(),
+                        partition.partitionNr(),
                         partition.persistenceId(),
                         partition.partitionNr(),
                         toSequenceNr)
                 .thenApply(AsyncResultSet::wasApplied);
     }
 
+    @Override
+    public long recallPartition(String persistenceId) {
+        return latePartitions.getOrDefault(persistenceId, 0L);
+    }
+
+    @Override
+    public void rememberPartition(PartitionKey partition) {
+        if (latePartitions.size() >= MAX_REMEMBERED_PARTITIONS) {
+            latePartitions.clear();
+        }
+        latePartitions.merge(partition.persistenceId(), partition.partitionNr(), Math::max);
+    }
+
     private CompletableFuture<List<BoundStatement>> bindInserts(
             PartitionKey partition, long epoch, List<SerializedEvent> events) {
-        return session.prepare(INSERT_EVENT).thenApply(insert -> {
-            List<BoundStatement> inserts = new ArrayList<>();
-            for (SerializedEvent event : events) {
-                inserts.add(insert.bind(bindValuesForEventInsert(partition, epoch, event)));
-            }
-            return inserts;
-        });
+        return session.prepare(INSERT_EVENT)
+                .thenApply(insert -> {
+                    List<BoundStatement> inserts = new ArrayList<>();
+                    for (SerializedEvent event : events) {
+                        inserts.add(insert.bind(bindValuesForEventInsert(partition, epoch, event)));
+                    }
+                    return inserts;
+                })
+                .thenCombine(PageBreaks.bindInserts(session, partition, events), (rows, breaks) -> {
+                    rows.addAll(breaks);
+                    return rows;
+                });
     }
 
     private static @Nullable Object[] bindValuesForHeadUpdate(HeadUpdate update) {

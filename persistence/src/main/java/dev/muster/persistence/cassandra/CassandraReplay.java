@@ -7,6 +7,7 @@ import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.cassandra.FencedLog.Tail;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
@@ -15,6 +16,7 @@ import dev.muster.persistence.reading.ConsumerLog.Undecodable;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.nio.ByteBuffer;
+import java.util.NavigableSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.ActorRef;
@@ -35,6 +37,9 @@ final class CassandraReplay {
     private final String persistenceId;
     private final Consumer<PersistentRepr> consumer;
     private long remaining;
+    private long maxBytes = Long.MAX_VALUE;
+    private long bytesRead;
+    private PageSize pageSize = PageSize.INITIAL;
     /**
      * Receives reports of missing sequence numbers. It is null unless this replay is a recovery that checks for them.
      */
@@ -115,11 +120,14 @@ final class CassandraReplay {
     }
 
     /**
-     * Replays one write for a reader of the event log. An event that cannot be deserialized gets an {@link Undecodable}
-     * payload, and one that its partition's head marks as deleted is left out. Completes with true or fails.
+     * Replays one write for a reader of the event log, up to the event that reaches a number of bytes. An event that
+     * cannot be deserialized gets an {@link Undecodable} payload, and one that its partition's head marks as deleted is
+     * left out. Completes with true or fails.
      */
-    CompletableFuture<Boolean> replayForEventLogOrFail(long partition, long fromSequenceNr, long toSequenceNr) {
+    CompletableFuture<Boolean> replayForEventLogOrFail(
+            long partition, long fromSequenceNr, long toSequenceNr, long byteLimit) {
         isForEventLog = true;
+        maxBytes = byteLimit;
         return replayPartitionsOrFail(partition, partition, fromSequenceNr, toSequenceNr);
     }
 
@@ -129,26 +137,50 @@ final class CassandraReplay {
      */
     private CompletableFuture<Boolean> replayPartitionsOrFail(
             long partition, long lastPartition, long fromSequenceNr, long toSequenceNr) {
-        if (remaining <= 0 || partition > lastPartition || fromSequenceNr > toSequenceNr) {
+        if (isFull() || partition > lastPartition || fromSequenceNr > toSequenceNr) {
             return completedFuture(true);
         }
-        return session.bind(SELECT_EVENTS, persistenceId, partition, fromSequenceNr, toSequenceNr)
-                .thenCompose(query -> replayRemainingPagesOrFail(query, PageSize.INITIAL))
+        PartitionKey key = new PartitionKey(persistenceId, partition);
+        return PageBreaks.read(session, key, fromSequenceNr, toSequenceNr)
+                .thenCompose(ends -> replayRangesOrFail(key, fromSequenceNr, ends))
                 .thenCompose(
                         replayed -> replayPartitionsOrFail(partition + 1, lastPartition, fromSequenceNr, toSequenceNr));
     }
 
-    private CompletableFuture<Boolean> replayRemainingPagesOrFail(BoundStatement query, PageSize size) {
-        return session.executeLargeRead(query.setPageSize(size.rows()))
-                .thenComposeAsync(page -> deliverPageAndContinueOrFail(query, size, page), session.executor());
+    private CompletableFuture<Boolean> replayRangesOrFail(
+            PartitionKey partition, long fromSequenceNr, NavigableSet<Long> ends) {
+        Long end = ends.pollFirst();
+        if (end == null || isFull()) {
+            return completedFuture(true);
+        }
+        return session.bind(SELECT_EVENTS, persistenceId, partition.partitionNr(), fromSequenceNr, end)
+                .thenCompose(this::replayRemainingPagesOrFail)
+                .thenCompose(replayed -> replayRangesOrFail(partition, end + 1, ends));
     }
 
-    private CompletableFuture<Boolean> deliverPageAndContinueOrFail(
-            BoundStatement query, PageSize size, AsyncResultSet page) {
+    private CompletableFuture<Boolean> replayRemainingPagesOrFail(BoundStatement query) {
+        return session.readPage(query, new PageSize((int) Math.min(pageSize.rows(), remaining)))
+                .thenComposeAsync(page -> deliverPageAndContinueOrFail(query, page), session.executor());
+    }
+
+    /** Returns whether the replay has reached its limit of events or bytes. */
+    boolean isFull() {
+        return remaining <= 0 || bytesRead >= maxBytes;
+    }
+
+    long nextSequenceNr() {
+        return nextSequenceNr;
+    }
+
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    private CompletableFuture<Boolean> deliverPageAndContinueOrFail(BoundStatement query, AsyncResultSet page) {
         int rows = page.remaining();
-        long bytes = 0;
+        long bytesBefore = bytesRead;
         for (Row row : page.currentPage()) {
-            if (remaining == 0) {
+            if (isFull()) {
                 return completedFuture(true);
             }
             long sequenceNr = row.getLong("sequence_nr");
@@ -163,11 +195,14 @@ final class CassandraReplay {
             }
             nextSequenceNr = sequenceNr + 1;
             remaining--;
-            bytes += payloadBytes(row);
+            bytesRead += payloadBytes(row);
         }
-        return remaining > 0 && page.hasMorePages()
+        if (page.hasMorePages()) {
+            pageSize = PageSize.of(page).nextAfter(rows, bytesRead - bytesBefore);
+        }
+        return !isFull() && page.hasMorePages()
                 ? replayRemainingPagesOrFail(
-                        query.setPagingState(page.getExecutionInfo().getPagingState()), size.nextAfter(rows, bytes))
+                        query.setPagingState(page.getExecutionInfo().getPagingState()))
                 : completedFuture(true);
     }
 

@@ -14,11 +14,16 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +42,9 @@ public final class CassandraSchema {
     private static final Duration MAX_CLOCK_LAG = Duration.ofMinutes(5);
 
     private static final Duration SCHEMA_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Pattern TABLE_PATTERN = Pattern.compile("CREATE TABLE IF NOT EXISTS k\\.(\\w+)");
+    private static final Pattern COLUMN_PATTERN = Pattern.compile("(?m)^ +([a-z_]+ [a-z]+)");
 
     private CassandraSchema() {}
 
@@ -68,17 +76,67 @@ public final class CassandraSchema {
             CqlSession session, String keyspace, String replication) {
         Map<Boolean, List<String>> byIsSchemaChange = splitStatements(renderScript(keyspace, replication)).stream()
                 .collect(Collectors.partitioningBy(cql -> cql.matches("(?s)(CREATE|ALTER) .*")));
-        List<String> changes = byIsSchemaChange.getOrDefault(true, List.of());
+        List<String> changes = new ArrayList<>(byIsSchemaChange.getOrDefault(true, List.of()));
         List<String> writes = byIsSchemaChange.getOrDefault(false, List.of());
         // With schema metadata on, the driver would read the whole schema again after each statement. With it off, the
         // driver also skips its own wait for agreement.
-        return session.setSchemaMetadataEnabled(false)
+        return requireOwnTables(session, keyspace)
+                .thenCompose(checked -> KeyspaceReplication.read(session, keyspace))
+                // Even with IF NOT EXISTS, this statement needs a right on all keyspaces.
+                .thenAccept(
+                        existing -> changes.removeIf(cql -> existing.isPresent() && cql.startsWith("CREATE KEYSPACE")))
+                .thenCompose(done -> session.setSchemaMetadataEnabled(false))
                 .thenCompose(off -> runOnOneServer(session, changes))
                 .thenCompose(changed -> session.checkSchemaAgreementAsync())
                 .thenCompose(isAgreed -> runOnOneServer(session, writes)
                         .thenCompose(written -> session.setSchemaMetadataEnabled(null))
                         .thenApply(schema -> isAgreed))
                 .toCompletableFuture();
+    }
+
+    /** Returns the names and types of the columns of each table, as in {@code revision bigint}. */
+    static Map<String, List<String>> columnsByTable() {
+        Map<String, List<String>> columns = new TreeMap<>();
+        for (String cql : splitStatements(renderScript("k", ""))) {
+            Matcher table = TABLE_PATTERN.matcher(cql);
+            if (table.lookingAt()) {
+                columns.put(
+                        table.group(1),
+                        COLUMN_PATTERN
+                                .matcher(cql)
+                                .results()
+                                .map(column -> column.group(1))
+                                .toList());
+            }
+        }
+        return columns;
+    }
+
+    /** Fails if the keyspace has a table of another application under one of Muster's names. */
+    private static CompletableFuture<?> requireOwnTables(CqlSession session, String keyspace) {
+        SimpleStatement query = withSchemaTimeout(
+                        "SELECT table_name, column_name, type FROM system_schema.columns WHERE keyspace_name = '"
+                                + keyspace.toLowerCase(Locale.ROOT) + "'")
+                .setIdempotent(true);
+        return session.executeAsync(query).toCompletableFuture().handle((rows, unreadable) -> {
+            Map<String, List<String>> found = new TreeMap<>();
+            if (unreadable == null && !rows.hasMorePages()) {
+                rows.currentPage()
+                        .forEach(row -> found.computeIfAbsent(row.getString(0), table -> new ArrayList<>())
+                                .add(row.getString(1) + " " + row.getString(2)));
+            }
+            columnsByTable()
+                    .forEach((table, columns) -> columns.stream()
+                            .filter(column ->
+                                    !found.getOrDefault(table, columns).contains(column))
+                            .findFirst()
+                            .ifPresent(column -> {
+                                throw new IllegalStateException("The table " + keyspace + "." + table
+                                        + " is not Muster's, because it lacks the column [" + column
+                                        + "]; give Muster a keyspace of its own");
+                            }));
+            return true;
+        });
     }
 
     /** Runs the statements in order, on a server that has just answered a query. */
@@ -104,24 +162,26 @@ public final class CassandraSchema {
      * the remedy.
      */
     static CompletableFuture<StoreIdentity> verifyOrCreate(CqlSession session, CassandraSettings settings) {
-        return readIdentity(session, settings).exceptionallyCompose(failure -> {
-            if (!indicatesMissingTables(failure)) {
-                Throwable cause = PluginFutures.unwrap(failure);
-                return CompletableFuture.failedFuture(
-                        cause instanceof DriverException && !(cause instanceof QueryValidationException)
-                                ? new IllegalStateException(
-                                        CassandraFailures.noQuorumMessage(settings.keyspace(), cause), cause)
-                                : cause);
-            }
-            if (settings.schema() == CassandraSettings.Schema.REQUIRED) {
-                return CompletableFuture.failedFuture(
-                        new IllegalStateException(
-                                "Cassandra has no keyspace [" + settings.keyspace()
-                                        + "] with Muster's tables; create them with: ./muster ctl schema --apply (--print shows them)"));
-            }
-            return createAndCheckSchemaAgreement(session, settings.keyspace(), SINGLE_REPLICA)
-                    .thenCompose(created -> readIdentity(session, settings));
-        });
+        return requireOwnTables(session, settings.keyspace())
+                .thenCompose(checked -> readIdentity(session, settings))
+                .exceptionallyCompose(failure -> {
+                    if (!indicatesMissingTables(failure)) {
+                        Throwable cause = PluginFutures.unwrap(failure);
+                        return CompletableFuture.failedFuture(
+                                cause instanceof DriverException && !(cause instanceof QueryValidationException)
+                                        ? new IllegalStateException(
+                                                CassandraFailures.noQuorumMessage(settings.keyspace(), cause), cause)
+                                        : cause);
+                    }
+                    if (settings.schema() == CassandraSettings.Schema.REQUIRED) {
+                        return CompletableFuture.failedFuture(
+                                new IllegalStateException(
+                                        "Cassandra has no keyspace [" + settings.keyspace()
+                                                + "] with Muster's tables; create them with: ./muster ctl schema --apply (--print shows them)"));
+                    }
+                    return createAndCheckSchemaAgreement(session, settings.keyspace(), SINGLE_REPLICA)
+                            .thenCompose(created -> readIdentity(session, settings));
+                });
     }
 
     private static CompletableFuture<StoreIdentity> readIdentity(CqlSession session, CassandraSettings settings) {

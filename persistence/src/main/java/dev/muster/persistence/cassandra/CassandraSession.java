@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -31,23 +32,56 @@ import org.jspecify.annotations.Nullable;
 final class CassandraSession implements Extension {
     private static final Id ID = new Id();
 
+    /** A connection carries 1,024 requests, and a slow one is sent twice. */
+    private static final int MAX_REQUESTS = 384;
+
     private final CassandraSettings settings;
     private final Executor executor;
     private final QuorumMonitor quorum;
     private final CassandraSessionManager sessions;
+    private final RestoreDetector restores;
+    private final PartitionStore partitions = new CassandraPartitionStore(this);
+
+    /** Null if requests do not wait for each other. */
+    private final @Nullable RequestLimiter limiter;
 
     private CassandraSession(ExtendedActorSystem system) {
         this.settings = CassandraSettings.from(system.settings().config());
         this.executor = system.dispatcher();
         this.quorum = new QuorumMonitor(settings);
-        this.sessions = new CassandraSessionManager(settings, executor, NodeThreads.of(system), quorum);
+        this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));
+        this.sessions = new CassandraSessionManager(settings, executor, NodeThreads.of(system), quorum, restores);
+        this.limiter = new RequestLimiter(MAX_REQUESTS, executor);
         StoreHealth.of(system).watch(this::fault);
         system.registerOnTermination(sessions::close);
+    }
+
+    private CassandraSession(CassandraSession shared) {
+        this.settings = shared.settings;
+        this.executor = shared.executor;
+        this.quorum = shared.quorum;
+        this.restores = shared.restores;
+        this.sessions = shared.sessions;
+        this.limiter = null;
     }
 
     /** Returns the session of an actor system. */
     static CassandraSession of(ClassicActorSystemProvider system) {
         return ID.get(system);
+    }
+
+    /** Returns a view whose requests pass those that are waiting. */
+    CassandraSession withPriority() {
+        return new CassandraSession(this);
+    }
+
+    PartitionStore partitions() {
+        return partitions;
+    }
+
+    /** Completes unless the keyspace has been restored to an earlier state, so that nothing is recovered from that. */
+    CompletableFuture<?> requireNotRestored() {
+        return sessions.getOrOpen().thenCompose(restores::requireNotRestored);
     }
 
     CassandraSettings settings() {
@@ -96,6 +130,15 @@ final class CassandraSession implements Extension {
         return executeInProfile(query.setIdempotent(true), DriverSettings.READS_PROFILE);
     }
 
+    /** Reads a page of rows that may be large, and tries fewer of them if the page may have been too large. */
+    CompletableFuture<AsyncResultSet> readPage(BoundStatement query, PageSize size) {
+        return executeLargeRead(query.setPageSize(size.rows()))
+                .exceptionallyCompose(
+                        failure -> size.rows() > 1 && CassandraFailures.mayBeTooLarge(PluginFutures.unwrap(failure))
+                                ? readPage(query, size.afterFailure())
+                                : CompletableFuture.failedFuture(failure));
+    }
+
     /**
      * Executes a query at serial consistency. It completes any interrupted conditional write and sees all earlier ones.
      */
@@ -116,9 +159,11 @@ final class CassandraSession implements Extension {
      *     write may have been applied
      */
     CompletableFuture<AsyncResultSet> executeConditional(Statement<?> write, String description) {
+        quorum.onWriteAttempt();
         return executeInProfile(write.setIdempotent(true), DriverSettings.CONDITIONAL_PROFILE)
                 .thenApply(result -> {
                     quorum.onConditionalWrite();
+                    restores.onWrite();
                     return result;
                 })
                 .exceptionallyCompose(failure -> {
@@ -135,7 +180,16 @@ final class CassandraSession implements Extension {
     }
 
     private CompletableFuture<AsyncResultSet> executeInProfile(Statement<?> statement, String profile) {
-        return sessions.getOrOpen().thenCompose(open -> open.execute(statement, profile));
+        Supplier<CompletableFuture<AsyncResultSet>> request =
+                () -> sessions.getOrOpen().thenCompose(open -> {
+                    restores.requireNoKnownLoss();
+                    return open.execute(statement, profile).whenComplete((rows, failure) -> {
+                        if (failure != null) {
+                            quorum.onFailure(PluginFutures.unwrap(failure));
+                        }
+                    });
+                });
+        return limiter == null ? request.get() : limiter.run(request);
     }
 
     /** Returns the prepared statement. Callers must not keep it, because it belongs to the current driver session. */
@@ -144,8 +198,10 @@ final class CassandraSession implements Extension {
     }
 
     private Optional<StoreFault> fault() {
-        return sessions.describeCurrentFault()
-                .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description));
+        return restores.describeLoss()
+                .map(description -> new StoreFault(StoreFault.Kind.DAMAGED, description))
+                .or(() -> sessions.describeCurrentFault()
+                        .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description)));
     }
 
     private static final class Id extends AbstractExtensionId<CassandraSession> {

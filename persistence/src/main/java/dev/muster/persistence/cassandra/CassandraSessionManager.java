@@ -33,6 +33,7 @@ final class CassandraSessionManager {
     private final CassandraSettings settings;
     private final Executor executor;
     private final QuorumMonitor quorum;
+    private final RestoreDetector restores;
 
     /**
      * The current driver session, which may still be opening; null before the first use. Guarded by this, as is
@@ -47,7 +48,13 @@ final class CassandraSessionManager {
 
     private volatile long lastReconnectNanos = System.nanoTime();
 
-    CassandraSessionManager(CassandraSettings settings, Executor executor, NodeThreads threads, QuorumMonitor quorum) {
+    CassandraSessionManager(
+            CassandraSettings settings,
+            Executor executor,
+            NodeThreads threads,
+            QuorumMonitor quorum,
+            RestoreDetector restores) {
+        this.restores = restores;
         this.threads = threads;
         this.settings = settings;
         this.executor = executor;
@@ -67,7 +74,7 @@ final class CassandraSessionManager {
         if (session == null || session.isCompletedExceptionally()) {
             session = DriverSessions.open(threads, settings)
                     .whenComplete((open, failure) -> recordOpenResult(failure))
-                    .thenApply(this::warnAboutReplication);
+                    .thenApply(this::warnAboutRisks);
             current = session;
         }
         return session;
@@ -107,14 +114,16 @@ final class CassandraSessionManager {
     }
 
     /**
-     * Logs a warning if the keyspace's replication settings are risky. The check runs in the background and never fails
-     * the session, because a node without permission to read the schema must still start.
+     * Logs a warning if the keyspace's replication or the servers' guardrails are a risk. The check runs in the
+     * background and never fails the session, because a node without permission to read the schema must still start.
      */
-    private OpenSession warnAboutReplication(OpenSession open) {
+    private OpenSession warnAboutRisks(OpenSession open) {
         CompletableFuture<?> unused = KeyspaceReplication.read(open.session(), settings.keyspace())
                 .thenAccept(found -> found.ifPresent(replication -> replication
                         .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
                         .forEach(warning -> LOG.warn("{}", warning))));
+        CompletableFuture<?> alsoUnused = ServerRestrictions.findWarnings(open.session(), settings.keyspace())
+                .thenAccept(warnings -> warnings.forEach(warning -> LOG.warn("{}", warning)));
         return open;
     }
 
@@ -132,6 +141,7 @@ final class CassandraSessionManager {
         return completedFuture(true)
                 .thenComposeAsync(start -> getOrOpen(), executor)
                 .thenCompose(session -> quorum.checkAndGetOutageDuration(session)
+                        .thenCombine(restores.check(session), (outage, checked) -> outage)
                         .thenComposeAsync(outage -> reconnectIfOutagePersists(session, outage), executor));
     }
 

@@ -4,7 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
+import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;
@@ -108,7 +110,7 @@ final class CassandraSnapshots implements Snapshots {
         return session.storeIdentity()
                 .thenApply(store -> new FencedLog(
                         JournalGenerations.journalOfSnapshot(snapshotId),
-                        new CassandraPartitionStore(session),
+                        session.partitions(),
                         store.eventsPerPartition(),
                         FencingMode.EVERY_WRITE,
                         () -> {}))
@@ -158,8 +160,16 @@ final class CassandraSnapshots implements Snapshots {
                 // Delete from the start of the requested range if possible, not just this row: Cassandra range
                 // tombstones with the same lower bound replace each other instead of piling up.
                 long fromSequenceNr = hasNoTimeBounds(criteria) ? criteria.minSequenceNr() : sequenceNr;
-                deleted = deleted.thenCompose(
-                        before -> deleteRangeOrFail(persistenceId, fromSequenceNr, sequenceNr, written));
+                deleted = deleted.thenCompose(before -> deleteRangeOrFail(
+                                persistenceId, fromSequenceNr, sequenceNr, written)
+                        // A guardrail may refuse the write time of an old row.
+                        .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException
+                                ? deleteRangeOrFail(
+                                        persistenceId,
+                                        fromSequenceNr,
+                                        sequenceNr,
+                                        Math.max(written, System.currentTimeMillis() * 1000))
+                                : CompletableFuture.failedFuture(failure)));
             }
         }
         return deleted.thenCompose(all -> page.hasMorePages()

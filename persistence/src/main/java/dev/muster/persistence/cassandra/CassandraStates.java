@@ -71,6 +71,7 @@ final class CassandraStates implements States {
     @Override
     public CompletableFuture<FencedState> acquireFence(String persistenceId) {
         return read(persistenceId)
+                .thenCombine(session.requireNotRestored(), (row, intact) -> row)
                 .thenCompose(row -> revokeFence(persistenceId, row.version()).thenCompose(isAcquired -> {
                     if (!isAcquired) {
                         return acquireFence(persistenceId);

@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra;
 import com.typesafe.config.Config;
 import dev.muster.membership.Witness;
 import dev.muster.membership.threads.NodeThreads;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorSystem;
 
 /** Startup checks and cluster record access for the Cassandra store. A node calls these methods while it starts. */
@@ -23,10 +24,18 @@ public final class CassandraStore {
      */
     public static String check(Config config) {
         try (NodeThreads threads = NodeThreads.standalone("muster-cassandra-check")) {
-            return DriverSessions.await(DriverSessions.open(threads, CassandraSettings.from(config))
-                    .thenCompose(open -> open.session()
-                            .closeAsync()
-                            .thenApply(closed -> open.storeIdentity().identity().toString())));
+            CassandraSettings settings = CassandraSettings.from(config);
+            return DriverSessions.await(DriverSessions.open(threads, settings)
+                    .thenCompose(open -> new RestoreDetector(settings.keyspace(), threads)
+                            .requireNoRecordedLoss(open)
+                            .handle((intact, loss) -> open.session()
+                                    .closeAsync()
+                                    .thenCompose(closed -> loss == null
+                                            ? CompletableFuture.completedFuture(open.storeIdentity()
+                                                    .identity()
+                                                    .toString())
+                                            : CompletableFuture.<String>failedFuture(loss)))
+                            .thenCompose(result -> result)));
         }
     }
 

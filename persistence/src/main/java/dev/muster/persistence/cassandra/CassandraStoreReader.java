@@ -37,6 +37,7 @@ public final class CassandraStoreReader extends StoreReader {
      */
     private static final int PAGE_EVENTS = 100;
 
+    private static final int PAGE_BYTES = 4 << 20;
     private static final Duration PAGE_TIME_LIMIT = Duration.ofSeconds(3);
 
     private final ExtendedActorSystem system;
@@ -48,7 +49,7 @@ public final class CassandraStoreReader extends StoreReader {
         this.system = system;
         this.serialization = SerializationExtension.get(system);
         this.session = CassandraSession.of(system);
-        this.partitions = new CassandraPartitionStore(session);
+        this.partitions = session.partitions();
     }
 
     @Override
@@ -93,7 +94,7 @@ public final class CassandraStoreReader extends StoreReader {
         return Math.max(
                 last.highestSequenceNr(),
                 await(partitions.readHighestSequenceNr(
-                        new PartitionStore.PartitionKey(persistenceId, last.partitionNr()))));
+                        new PartitionStore.PartitionKey(persistenceId, last.partitionNr()), last.highestSequenceNr())));
     }
 
     /**
@@ -168,14 +169,17 @@ public final class CassandraStoreReader extends StoreReader {
         CassandraEventLog log = new CassandraEventLog(system);
         IndexFollower follower = new IndexFollower(new EventIndexTables(session), clock, entityType, Duration.ZERO);
         List<EntityEvent<Object>> events = new ArrayList<>();
+        long bytes = 0;
         long next = start.second();
         while (next <= currentSecond) {
             SecondsPage found = await(follower.nextReadableSeconds(next));
             for (long second : found.nonEmpty()) {
                 for (IndexEntry entry : await(log.loadIndexEntries(entityType, second, Slices.ALL))) {
                     if (isAfter(entry, start)) {
-                        events.addAll(await(log.loadEvents(store, entry)));
-                        if (events.size() >= PAGE_EVENTS || System.nanoTime() - endNanos >= 0) {
+                        IndexedEventReader.Part write = await(log.loadEvents(store, entry, Long.MAX_VALUE));
+                        events.addAll(write.events());
+                        bytes += write.bytes();
+                        if (events.size() >= PAGE_EVENTS || bytes >= PAGE_BYTES || System.nanoTime() - endNanos >= 0) {
                             return new EventPage(
                                     dropAlreadyDelivered(start, events),
                                     entry.toEventOffset(store.identity(), entry.lastSequenceNr()),

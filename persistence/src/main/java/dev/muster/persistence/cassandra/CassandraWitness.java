@@ -35,7 +35,7 @@ public final class CassandraWitness implements Witness {
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     public CassandraWitness(ClassicActorSystemProvider system, String clusterName) {
-        this.session = CassandraSession.of(system);
+        this.session = CassandraSession.of(system).withPriority();
         this.clusterName = clusterName;
     }
 

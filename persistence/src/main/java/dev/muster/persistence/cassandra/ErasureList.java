@@ -2,10 +2,12 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import dev.muster.persistence.cassandra.ErasureStore.Job;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.EventIndex.SecondsPage;
+import dev.muster.persistence.plugin.PluginFutures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -140,7 +142,12 @@ final class ErasureList {
                 return completedFuture(true);
             }
             cursor = finished;
-            return index.closeSecondsUpToOrFail(CURSOR, finished);
+            // The second is also the write time, which a guardrail may refuse if it is old. A later listing moves the
+            // cursor then.
+            return index.closeSecondsUpToOrFail(CURSOR, finished)
+                    .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException
+                            ? completedFuture(false)
+                            : CompletableFuture.failedFuture(failure));
         }
 
         /**

@@ -144,6 +144,7 @@ final class FencedLog {
         return runSequentially(() -> findPartition(fromSequenceNr)
                 .thenCompose(this::skipPartitionsOfErasedHistory)
                 .thenCompose(start -> acquireFenceFrom(start.partitionNr(), start.head(), Head.NONE))
+                .thenCompose(this::passLostPartition)
                 .thenApply(acquired -> {
                     tail = acquired;
                     return acquired.highestSequenceNr();
@@ -259,7 +260,10 @@ final class FencedLog {
         return endSequenceNr == 0
                 ? completedFuture(true)
                 : findGenerationStart(endSequenceNr - 1)
-                        .thenCompose(start -> deleteEventRowsOrFail(start + 1, endSequenceNr));
+                        .thenCompose(start -> visitPartitions(
+                                start + 1,
+                                endSequenceNr,
+                                partition -> partitions.deleteRowsOrFail(partition, endSequenceNr)));
     }
 
     /** Returns the end of the last erasure at or before a sequence number, or 0 if none is found. */
@@ -275,7 +279,31 @@ final class FencedLog {
     /** Removes the rows of events that already count as deleted. It needs no fence. Completes with true or fails. */
     CompletableFuture<Boolean> deleteEventRowsOrFail(long fromSequenceNr, long toSequenceNr) {
         return visitPartitions(
-                fromSequenceNr, toSequenceNr, partition -> partitions.deleteRowsOrFail(partition, toSequenceNr));
+                fromSequenceNr,
+                toSequenceNr,
+                partition -> partitions
+                        .deleteRowsOrFail(partition, toSequenceNr)
+                        .thenCompose(deleted -> overwriteLastCommit(partition, toSequenceNr)));
+    }
+
+    /**
+     * Cassandra keeps the last conditional write of each partition in {@code system.paxos}. For a full partition, that
+     * is the write which filled it, so it is replaced by one without events once those are deleted.
+     */
+    private CompletableFuture<Boolean> overwriteLastCommit(PartitionKey partition, long deletedTo) {
+        long partitionNr = partition.partitionNr();
+        boolean isJustErased =
+                partitionNr == tail.partitionNr() && erasureMarks.isFilledByErasure(partitionNr, tail.head());
+        if (partitionNr >= deletedTo / eventsPerPartition || isJustErased) {
+            return completedFuture(true);
+        }
+        return partitions
+                .readHead(partition)
+                .thenCompose(
+                        head -> isPartitionFull(partitionNr, head) && !erasureMarks.isFilledByErasure(partitionNr, head)
+                                ? applyFenceUpdate(newUpdate(partitionNr, head, head, List.of()))
+                                        .thenApply(result -> true)
+                                : completedFuture(true));
     }
 
     /**
@@ -308,9 +336,20 @@ final class FencedLog {
      * {@code sequenceNr}.
      */
     CompletableFuture<Tail> findLastPartition(long sequenceNr) {
-        return findPartition(sequenceNr)
+        long known = partitions.recallPartition(persistenceId);
+        CompletableFuture<Head> knownHead =
+                known == 0 ? completedFuture(Head.NONE) : partitions.readHead(partitionKey(known));
+        return knownHead
+                .thenCompose(head ->
+                        head.equals(Head.NONE) ? findPartition(sequenceNr) : completedFuture(Tail.of(known, head)))
                 .thenCompose(this::skipPartitionsOfErasedHistory)
-                .thenCompose(this::walkToLastPartition);
+                .thenCompose(this::walkToLastPartition)
+                .thenApply(last -> {
+                    if (last.partitionNr() > known) {
+                        partitions.rememberPartition(partitionKey(last.partitionNr()));
+                    }
+                    return last;
+                });
     }
 
     /**
@@ -349,14 +388,24 @@ final class FencedLog {
     }
 
     private CompletableFuture<Tail> walkToLastPartition(Tail known) {
+        if (known.head().equals(Head.NONE)) {
+            return walkPastLostPartition(known, known.partitionNr());
+        }
         if (!isPartitionFull(known.partitionNr(), known.head())) {
             return completedFuture(known);
         }
         long next = known.highestSequenceNr() / eventsPerPartition;
         return partitions
                 .readHead(partitionKey(next))
-                .thenCompose(head ->
-                        head.equals(Head.NONE) ? completedFuture(known) : walkToLastPartition(Tail.of(next, head)));
+                .thenCompose(head -> head.equals(Head.NONE)
+                        ? walkPastLostPartition(known, next)
+                        : walkToLastPartition(Tail.of(next, head)));
+    }
+
+    private CompletableFuture<Tail> walkPastLostPartition(Tail known, long missingPartitionNr) {
+        return findPartitionAfterLost(missingPartitionNr)
+                .thenCompose(
+                        later -> later.head().equals(Head.NONE) ? completedFuture(known) : walkToLastPartition(later));
     }
 
     /**
@@ -398,6 +447,36 @@ final class FencedLog {
                 });
     }
 
+    /**
+     * An empty last partition may be one that the store has lost. If a later one proves that, this closes it without
+     * its events, which every replay that needs them then reports as lost.
+     */
+    private CompletableFuture<Tail> passLostPartition(Tail acquired) {
+        Head head = acquired.head();
+        if (head.highestSequenceNr() > head.openedAt()) {
+            return completedFuture(acquired);
+        }
+        return findPartitionAfterLost(acquired.partitionNr()).thenCompose(later -> {
+            if (later.head().equals(Head.NONE)) {
+                return completedFuture(acquired);
+            }
+            Head closed = head.withHighestSequenceNr(Math.max(
+                    later.partitionNr() * eventsPerPartition,
+                    Math.min(later.head().openedAt(), (later.partitionNr() + 1) * eventsPerPartition - 1)));
+            return applyFenceUpdate(newUpdate(acquired.partitionNr(), head, closed, List.of()))
+                    .thenCompose(result -> acquireFenceFrom(acquired.partitionNr(), result.currentHead(), Head.NONE))
+                    .thenCompose(this::passLostPartition);
+        });
+    }
+
+    /** Looks for the partitions that can follow one: the next, and that of the next generation. */
+    private CompletableFuture<Tail> findPartitionAfterLost(long partitionNr) {
+        long nextGeneration =
+                (partitionNr * eventsPerPartition / generationSpan + 1) * generationSpan / eventsPerPartition;
+        return partitions.readFirstPresent(
+                persistenceId, List.of(partitionNr + 1, Math.max(partitionNr + 1, nextGeneration)));
+    }
+
     private CompletableFuture<Tail> acquireFenceInNextPartition(Head full) {
         long next = full.highestSequenceNr() / eventsPerPartition;
         return partitions
@@ -411,7 +490,9 @@ final class FencedLog {
      * rows.
      */
     private CompletableFuture<Tail> advanceHeadOverUnfencedEvents(long partitionNr, Head acquired) {
-        return partitions.readHighestSequenceNr(partitionKey(partitionNr)).thenCompose(last -> {
+        CompletableFuture<Long> lastRow =
+                partitions.readHighestSequenceNr(partitionKey(partitionNr), acquired.highestSequenceNr());
+        return lastRow.thenCompose(last -> {
             if (last <= acquired.highestSequenceNr()) {
                 return completedFuture(Tail.of(partitionNr, acquired));
             }

@@ -17,16 +17,18 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.serialization.Serialization;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the events that an index entry refers to. Thread safe.
  *
  * <p>A write is announced in the index before it is made, so its events may not exist yet. The reader moves past such
  * an entry only when the write has succeeded or can no longer succeed, which is the case once its writer has lost the
- * fence. If neither happens within {@link WriterWait#MAX_WAIT}, the writer has probably died, and the reader revokes its fence.
- * The same holds for an erasure.
+ * fence. If neither happens within {@link WriterWait#MAX_WAIT}, the writer has probably died, and the reader revokes
+ * its fence. The same holds for an erasure.
  */
 final class IndexedEventReader {
     private static final int MAX_ERASED_RANGES = 10_000;
@@ -45,6 +47,20 @@ final class IndexedEventReader {
 
     private record ErasedRange(long from, long end) {}
 
+    /**
+     * What one read has found of an index entry.
+     *
+     * @param rest the entry for the events that did not fit; null if there are none
+     */
+    record Part(
+            List<EntityEvent<Object>> events,
+            long bytes,
+            @Nullable IndexEntry rest) {
+        static Part last(List<EntityEvent<Object>> events) {
+            return new Part(events, 0, null);
+        }
+    }
+
     IndexedEventReader(
             CassandraSession session,
             Serialization serialization,
@@ -53,52 +69,69 @@ final class IndexedEventReader {
             RequestLimiter limiter) {
         this.session = session;
         this.serialization = serialization;
-        this.partitions = new CassandraPartitionStore(session);
+        this.partitions = session.partitions();
         this.index = index;
         this.clock = clock;
         this.limiter = limiter;
     }
 
     /**
-     * Returns the events or the erasure that an index entry refers to. Deleted events are replaced by one gap marker,
-     * and the list is empty if the write never succeeded.
+     * Returns the erasure that an index entry refers to, or its events up to the one that reaches a number of bytes.
+     * Deleted events are replaced by one gap marker, and the list is empty if the write never succeeded.
      *
      * @param includesErasures whether erased events are replaced by their erasure instead of a gap
      */
-    CompletableFuture<List<EntityEvent<Object>>> read(StoreIdentity store, IndexEntry entry, boolean includesErasures) {
+    CompletableFuture<Part> read(StoreIdentity store, IndexEntry entry, boolean includesErasures, long maxBytes) {
         FencedLog log = new FencedLog(
                 entry.persistenceId(), partitions, store.eventsPerPartition(), FencingMode.EVERY_WRITE, () -> {});
         if (entry.isErasure()) {
             return log.erasureMarks()
                     .awaitOutcome(entry, clock)
-                    .thenApply(isApplied ->
-                            isApplied ? List.of(toErasure(store, entry, entry.firstSequenceNr())) : List.of());
+                    .thenApply(isApplied -> Part.last(
+                            isApplied ? List.of(toErasure(store, entry, entry.firstSequenceNr())) : List.of()));
         }
-        return read(store, entry, log, includesErasures, entry.isAnnouncement());
+        return read(store, entry, log, includesErasures, maxBytes, entry.isAnnouncement());
     }
 
-    private CompletableFuture<List<EntityEvent<Object>>> read(
-            StoreIdentity store, IndexEntry entry, FencedLog log, boolean includesErasures, boolean mayBePending) {
-        return limiter.run(() -> fetchStoredEvents(entry, log)).thenCompose(found -> {
-            if (!found.isEmpty() && found.get(0).sequenceNr() == entry.firstSequenceNr()) {
-                return completedFuture(toEntityEvents(store, entry, found, 0));
-            }
-            return log.findLastPartition(entry.firstSequenceNr()).thenCompose(tail -> {
-                long deletedTo = tail.head().deletedTo();
-                if (mayBePending && deletedTo < entry.firstSequenceNr()) {
-                    return awaitAnnouncedWrite(entry, log, tail, new WriterWait(clock, entry.second()))
-                            .thenCompose(decided -> read(store, entry, log, includesErasures, false));
-                }
-                boolean isGenerationEndDeleted =
-                        deletedTo / Erasure.GENERATION_SPAN > (entry.firstSequenceNr() - 1) / Erasure.GENERATION_SPAN;
-                CompletableFuture<OptionalLong> erasure = includesErasures && isGenerationEndDeleted
-                        ? findErasure(log, entry.firstSequenceNr())
-                        : completedFuture(OptionalLong.empty());
-                return erasure.thenCompose(end -> end.isPresent()
-                        ? replaceByErasure(store, entry, end.getAsLong(), deletedTo)
-                        : dropGapIfDuplicate(entry, toEntityEvents(store, entry, found, deletedTo)));
-            });
-        });
+    private CompletableFuture<Part> read(
+            StoreIdentity store,
+            IndexEntry entry,
+            FencedLog log,
+            boolean includesErasures,
+            long maxBytes,
+            boolean mayBePending) {
+        List<PersistentRepr> found = new ArrayList<>();
+        CassandraReplay replay =
+                new CassandraReplay(session, serialization, entry.persistenceId(), Long.MAX_VALUE, found::add);
+        Function<List<EntityEvent<Object>>, Part> toPart = events -> {
+            boolean hasRest = replay.isFull() && replay.nextSequenceNr() <= entry.lastSequenceNr();
+            return new Part(events, replay.bytesRead(), hasRest ? entry.startingAt(replay.nextSequenceNr()) : null);
+        };
+        return limiter.run(() -> log.findPartitionNumber(entry.firstSequenceNr())
+                        .thenCompose(partition -> replay.replayForEventLogOrFail(
+                                partition, entry.firstSequenceNr(), entry.lastSequenceNr(), maxBytes)))
+                .thenCompose(done -> {
+                    if (!found.isEmpty() && found.get(0).sequenceNr() == entry.firstSequenceNr()) {
+                        return completedFuture(toPart.apply(toEntityEvents(store, entry, found, 0)));
+                    }
+                    return log.findLastPartition(entry.firstSequenceNr()).thenCompose(tail -> {
+                        long deletedTo = tail.head().deletedTo();
+                        if (mayBePending && deletedTo < entry.firstSequenceNr()) {
+                            return awaitAnnouncedWrite(entry, log, tail, new WriterWait(clock, entry.second()))
+                                    .thenCompose(decided -> read(store, entry, log, includesErasures, maxBytes, false));
+                        }
+                        boolean isGenerationEndDeleted = deletedTo / Erasure.GENERATION_SPAN
+                                > (entry.firstSequenceNr() - 1) / Erasure.GENERATION_SPAN;
+                        CompletableFuture<OptionalLong> erasure = includesErasures && isGenerationEndDeleted
+                                ? findErasure(log, entry.firstSequenceNr())
+                                : completedFuture(OptionalLong.empty());
+                        return erasure.thenCompose(end -> end.isPresent()
+                                ? replaceByErasure(store, entry, end.getAsLong(), deletedTo)
+                                        .thenApply(Part::last)
+                                : dropGapIfDuplicate(entry, toEntityEvents(store, entry, found, deletedTo))
+                                        .thenApply(toPart));
+                    });
+                });
     }
 
     private CompletableFuture<OptionalLong> findErasure(FencedLog log, long sequenceNr) {
@@ -145,16 +178,6 @@ final class IndexedEventReader {
                 Instant.ofEpochSecond(entry.second()),
                 entry.toEventOffset(store.identity(), endSequenceNr),
                 ConsumerLog.Erasure.INSTANCE);
-    }
-
-    private CompletableFuture<List<PersistentRepr>> fetchStoredEvents(IndexEntry entry, FencedLog log) {
-        List<PersistentRepr> found = new ArrayList<>();
-        CassandraReplay replay =
-                new CassandraReplay(session, serialization, entry.persistenceId(), Long.MAX_VALUE, found::add);
-        return log.findPartitionNumber(entry.firstSequenceNr())
-                .thenCompose(partition ->
-                        replay.replayForEventLogOrFail(partition, entry.firstSequenceNr(), entry.lastSequenceNr()))
-                .thenApply(done -> found);
     }
 
     private CompletableFuture<?> awaitAnnouncedWrite(IndexEntry entry, FencedLog log, Tail tail, WriterWait wait) {

@@ -103,6 +103,13 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
                     + ", so requests fail as soon as one server" + " is down. Production needs at least "
                     + MIN_FAULT_TOLERANT + "." + remedy);
         }
+        if (DriverSettings.isLocalQuorumUsed(settings.driver())
+                && factors.containsKey(local)
+                && 2 * quorumReplicas <= sumValues(factors)) {
+            warnings.add(subject + "has " + quorumReplicas + " of its " + sumValues(factors) + " replicas in " + local
+                    + ". The cluster record needs a majority of all replicas, so no cluster can form while the other data centers are down. Keep most replicas in "
+                    + local + ".");
+        }
         if (factors.containsKey(SIMPLE_STRATEGY_KEY) && servers.size() > 1) {
             warnings.add(subject + "uses SimpleStrategy, which ignores data centers, but Cassandra has "
                     + servers.keySet() + ". It needs NetworkTopologyStrategy." + remedy);

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
+import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +61,9 @@ interface PartitionStore {
      */
     CompletableFuture<Head> readHeadSerially(PartitionKey partition);
 
+    /** Returns the first of these partitions that has a head, or {@link Tail#NEW}. The numbers ascend. */
+    CompletableFuture<Tail> readFirstPresent(String persistenceId, List<Long> partitionNrs);
+
     /** Applies the update if the stored head equals {@code update.before()}; otherwise changes nothing. */
     CompletableFuture<UpdateResult> compareAndSet(HeadUpdate update);
 
@@ -72,8 +76,15 @@ interface PartitionStore {
     /** Returns whether the partition contains an event with this sequence number that was written under this epoch. */
     CompletableFuture<Boolean> containsEvent(PartitionKey partition, long sequenceNr, long epoch);
 
-    /** Returns the highest sequence number among the partition's rows, or 0 if it has none. */
-    CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition);
+    /** Returns the highest sequence number among the partition's rows, or 0 if none is above the given one. */
+    CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition, long above);
+
+    /** Returns the number of a late partition that this node has read before, or 0. It saves walking a long history. */
+    default long recallPartition(String persistenceId) {
+        return 0;
+    }
+
+    default void rememberPartition(PartitionKey partition) {}
 
     /** Removes the rows of deleted events up to a sequence number, inclusive. Completes with true or fails. */
     CompletableFuture<Boolean> deleteRowsOrFail(PartitionKey partition, long toSequenceNr);

@@ -3,12 +3,15 @@ package dev.muster.persistence.cassandra;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.ConsistencyLevel;
+import com.datastax.oss.driver.api.core.servererrors.UnauthorizedException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -17,24 +20,45 @@ import org.slf4j.Logger;
  *
  * <p>The driver's view of the servers is not enough: a frozen server still counts as up, and so does one that the other
  * servers cannot reach. A check therefore reads a random key at quorum, unless a conditional write has succeeded since
- * the previous check. It takes three failed reads to report a fault. In a ring with more servers than replicas, the
- * random keys keep one unavailable token range from taking every node out of service for as long as it is down.
+ * the previous check. After a failed request, and until a fault has ended, a node that writes probes with conditional
+ * writes that change nothing. It takes three failed probes to report a fault. In a ring with more servers than
+ * replicas, the random keys keep one unavailable token range from taking every node out of service for as long as it is
+ * down.
  */
 final class QuorumMonitor {
     private static final Logger LOG = OneLineLogger.of(QuorumMonitor.class);
 
     private static final String PROBE = "SELECT version FROM ${keyspace}.store WHERE name = ?";
 
+    private static final List<String> WRITE_PROBES = List.of(
+            "UPDATE ${keyspace}.state SET revision = 0 WHERE persistence_id = ? IF owner_epoch = -1",
+            "UPDATE ${keyspace}.event SET highest = 0 WHERE persistence_id = ? AND partition_nr = 0 IF owner_epoch = -1");
+
     private record Outage(long startNanos, String description) {}
 
     private final String keyspace;
     private final ConsistencyLevel consistency;
+    private volatile boolean isWriter;
     private volatile boolean hasWritten;
+    private volatile boolean hasFailed;
+    private volatile boolean wasRefused;
     private volatile @Nullable Outage outage;
 
     QuorumMonitor(CassandraSettings settings) {
         this.keyspace = settings.keyspace();
         this.consistency = DriverSettings.consistencyForQuorumProbe(settings.driver());
+    }
+
+    /** Records that this is not a reader, whose role may lack the right to write. */
+    void onWriteAttempt() {
+        isWriter = true;
+    }
+
+    void onFailure(Throwable cause) {
+        hasFailed = true;
+        if (cause instanceof UnauthorizedException) {
+            wasRefused = true;
+        }
     }
 
     /** Records that a conditional write completed, which proves that a quorum is available. */
@@ -52,9 +76,15 @@ final class QuorumMonitor {
      * duration of the current outage, which is zero if there is none.
      */
     CompletableFuture<Duration> checkAndGetOutageDuration(OpenSession session) {
-        boolean isQuorumProven = hasWritten;
+        boolean isQuorumProven = hasWritten && !wasRefused;
+        boolean probesWrites = isWriter && (hasFailed || outage != null);
         hasWritten = false;
-        CompletableFuture<?> answer = isQuorumProven ? completedFuture(true) : readAtQuorumWithRetriesOrFail(session);
+        hasFailed = false;
+        wasRefused = false;
+        CompletableFuture<?> answer = isQuorumProven
+                ? completedFuture(true)
+                : probeWithRetries(
+                        () -> probesWrites ? probeWrites(session) : probe(session, PROBE, DriverSettings.PROFILE));
         return answer.handle((rows, failure) -> {
             if (failure == null) {
                 onQuorumAvailable();
@@ -66,23 +96,30 @@ final class QuorumMonitor {
         });
     }
 
-    private CompletableFuture<Boolean> readAtQuorumWithRetriesOrFail(OpenSession session) {
+    private CompletableFuture<Boolean> probeWithRetries(Supplier<CompletableFuture<Boolean>> probe) {
         if (outage != null) {
-            return readAtQuorumOrFail(session);
+            return probe.get();
         }
-        return readAtQuorumOrFail(session).exceptionallyCompose(first -> {
-            CompletableFuture<Boolean> third = readAtQuorumOrFail(session);
-            return readAtQuorumOrFail(session).exceptionallyCompose(second -> third);
+        return probe.get().exceptionallyCompose(first -> {
+            CompletableFuture<Boolean> third = probe.get();
+            return probe.get().exceptionallyCompose(second -> third);
         });
     }
 
-    private CompletableFuture<Boolean> readAtQuorumOrFail(OpenSession session) {
-        return session.prepare(PROBE)
+    private CompletableFuture<Boolean> probeWrites(OpenSession session) {
+        return CompletableFuture.allOf(WRITE_PROBES.stream()
+                        .map(cql -> probe(session, cql, DriverSettings.CONDITIONAL_PROFILE))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> true);
+    }
+
+    private CompletableFuture<Boolean> probe(OpenSession session, String cql, String profile) {
+        return session.prepare(cql)
                 .thenCompose(probe -> session.execute(
                         probe.bind(UUID.randomUUID().toString())
                                 .setConsistencyLevel(consistency)
                                 .setIdempotent(true),
-                        DriverSettings.PROFILE))
+                        profile))
                 .thenApply(rows -> true);
     }
 

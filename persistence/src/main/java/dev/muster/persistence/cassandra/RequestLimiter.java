@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Limits the requests in flight, so that readers that catch up leave room on the connections for writes. The queue is
- * bounded by the parallelism of the streams that use it. Thread safe.
+ * Limits the requests in flight, so that they leave room on the connections. The queue is bounded by the parallelism of
+ * its users. Thread safe.
  */
 final class RequestLimiter {
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The types whose states are announced in the {@link StateIndex}. They are the rows of one partition of {@code news}, so
- * they need no table of their own. Thread safe.
+ * The types whose states are announced in the {@link StateIndex}. They are the rows of one partition of {@code news},
+ * so they need no table of their own. Thread safe.
  *
  * <p>A registration has a random id, by which the offsets of another store or an earlier registration are recognized.
  * Writers cache the registrations for {@link #MAX_AGE}, so a new one is stored negated until all of them must have seen
@@ -35,8 +35,8 @@ final class StateRegistrations {
     private static final String SELECT = "SELECT persistence_id, last_nr FROM ${keyspace}.news" + WHERE_PARTITION;
     private static final String INSERT =
             "INSERT INTO ${keyspace}.news (entity_type, second, slice_group, persistence_id, first_nr, last_nr)"
-                    + " VALUES ('$followed', 0, 0, ?, 0, ?) IF NOT EXISTS";
-    private static final String UPDATE = "UPDATE ${keyspace}.news SET last_nr = ?" + IF_UNCHANGED;
+                    + " VALUES ('$followed', 0, 0, ?, 0, ?) IF NOT EXISTS USING TTL 0";
+    private static final String UPDATE = "UPDATE ${keyspace}.news USING TTL 0 SET last_nr = ?" + IF_UNCHANGED;
     private static final String DELETE = "DELETE FROM ${keyspace}.news" + IF_UNCHANGED;
 
     private final CassandraSession session;

@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new owner never reuses the number of an acknowledged event. */
 class FencedLogRecoveryTest {
@@ -45,6 +47,32 @@ class FencedLogRecoveryTest {
         assertThat(next).failsWithin(Duration.ZERO).withThrowableThat().withCauseInstanceOf(LostWritesException.class);
         assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
                 .isEqualTo(PARTITION_EVENTS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void a_lost_partition_does_not_hide_those_after_it(int lost) {
+        write(recover(FencingMode.EVERY_WRITE), 25);
+        partitions.lose(lost);
+
+        FencedLog reader = new FencedLog("a", partitions, PARTITION_EVENTS, FencingMode.EVERY_WRITE, () -> {});
+        assertThat(run(reader.findLastPartition(1)).join().highestSequenceNr()).isEqualTo(25);
+        for (int recovery = 0; recovery < 2; recovery++) {
+            assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
+                    .isEqualTo(25);
+        }
+    }
+
+    @Test
+    void a_lost_partition_of_an_erased_generation_does_not_hide_the_next() {
+        FencedLog owner = recover(FencingMode.EVERY_WRITE);
+        write(owner, 3);
+        run(owner.deleteUpToOrFail(Erasure.GENERATION_SPAN)).join();
+        run(owner.writeOrFail(List.of(event(Erasure.GENERATION_SPAN + 1)))).join();
+        partitions.lose(0);
+
+        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
+                .isEqualTo(Erasure.GENERATION_SPAN + 1);
     }
 
     private FencedLog recover(FencingMode fencingMode) {

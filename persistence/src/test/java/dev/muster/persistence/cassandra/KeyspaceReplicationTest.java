@@ -38,7 +38,17 @@ class KeyspaceReplicationTest {
         String local = REMOTE + ", profiles.muster.basic.request.consistency = LOCAL_QUORUM";
 
         assertThat(warnings(REMOTE, factors, factors)).isEmpty();
-        assertThat(warnings(local, factors, factors)).singleElement().asString().contains("factor of 1");
+        assertThat(warnings(local, factors, factors)).anyMatch(warning -> warning.contains("factor of 1"));
+    }
+
+    @Test
+    void local_levels_need_most_replicas_at_home_to_form_a_cluster_alone() {
+        String local = REMOTE + ", profiles.muster.basic.request.serial-consistency = LOCAL_SERIAL";
+        Map<String, Integer> even = Map.of("east", 3, "west", 3);
+        Map<String, Integer> mostAtHome = Map.of("east", 3, "west", 2);
+
+        assertThat(warnings(local, even, even)).singleElement().asString().contains("3 of its 6 replicas in east");
+        assertThat(warnings(local, mostAtHome, mostAtHome)).isEmpty();
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
+import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +61,10 @@ final class SimulatedPartitions implements PartitionStore {
     /** Sets the share of conditional updates that time out from now on. */
     void cutShort(int percent) {
         cutShortPercent = percent;
+    }
+
+    void lose(long partitionNr) {
+        partitions.remove(partitionNr);
     }
 
     void failErasing(boolean isFailing) {
@@ -140,12 +145,23 @@ final class SimulatedPartitions implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition) {
+    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition, long above) {
         return eventually(() -> plain(at(partition)).entries().stream()
                 .mapToLong(Entry::sequenceNr)
-                .filter(sequenceNr -> sequenceNr > at(partition).erasedTo)
+                .filter(sequenceNr -> sequenceNr > Math.max(above, at(partition).erasedTo))
                 .max()
                 .orElse(0));
+    }
+
+    @Override
+    public CompletableFuture<Tail> readFirstPresent(String persistenceId, List<Long> partitionNrs) {
+        return eventually(() -> partitionNrs.stream()
+                .map(number -> Tail.of(
+                        number,
+                        plain(at(new PartitionKey(persistenceId, number))).head()))
+                .filter(found -> !found.head().equals(Head.NONE))
+                .findFirst()
+                .orElse(Tail.NEW));
     }
 
     @Override

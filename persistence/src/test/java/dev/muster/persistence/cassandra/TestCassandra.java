@@ -62,7 +62,7 @@ public final class TestCassandra {
     }
 
     /** Returns the configuration that selects Muster's plugins on a keyspace at the given address. */
-    static Config keyspace(String name, String address) {
+    public static Config keyspace(String name, String address) {
         return ConfigFactory.parseString("""
                         pekko.persistence.journal.plugin = "muster.persistence.cassandra.journal"
                         pekko.persistence.snapshot-store.plugin = "muster.persistence.cassandra.snapshot"

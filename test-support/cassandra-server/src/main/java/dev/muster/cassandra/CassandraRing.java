@@ -1,5 +1,6 @@
 package dev.muster.cassandra;
 
+import dev.muster.cassandra.CassandraServer.Endpoint;
 import dev.muster.cassandra.CassandraServer.LaunchOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -234,16 +235,51 @@ public final class CassandraRing implements AutoCloseable {
             awaitRunningServers();
         }
 
+        /** Kills the server, deletes its data, and lets a new one at its address stream that data from the others. */
+        public void replace() throws IOException, InterruptedException {
+            kill();
+            awaitDown();
+            SharedCassandraServer.deleteRecursively(directory);
+            Endpoint own = layout.endpoint(number);
+            List<String> others = own.seeds().stream()
+                    .filter(host -> !host.equals(own.host()))
+                    .toList();
+            spawn(
+                    new Endpoint(own.host(), own.port(), own.storagePort(), others),
+                    "",
+                    List.of(
+                            "-Dcassandra.replace_address_first_boot=" + own.host() + ":" + own.storagePort(),
+                            "-Dcassandra.ring_delay_ms=5000"));
+            awaitRunningServers();
+        }
+
+        private void awaitDown() throws IOException, InterruptedException {
+            long deadlineNanos = System.nanoTime() + GOSSIP_TIMEOUT.toNanos();
+            for (Server other : servers) {
+                while (other.isRunning()
+                        && other.liveServers() == servers.size()
+                        && System.nanoTime() - deadlineNanos < 0) {
+                    Thread.sleep(POLL_INTERVAL.toMillis());
+                }
+            }
+        }
+
         private void spawn() throws IOException {
+            spawn(
+                    layout.endpoint(number),
+                    "auto_bootstrap: false\ninitial_token: " + layout.token(number) + "\n",
+                    List.of());
+        }
+
+        private void spawn(Endpoint endpoint, String joinSettings, List<String> joinFlags) throws IOException {
             Files.deleteIfExists(liveServersFile());
-            String settings = "auto_bootstrap: false\ninitial_token: " + layout.token(number) + "\n"
-                    + options.paxos().toYaml() + "\n";
+            String settings = joinSettings + options.paxos().toYaml() + "\n";
             List<String> flags = new ArrayList<>(JVM_FLAGS);
+            flags.addAll(joinFlags);
             flags.add("-D" + CassandraMain.LIVE_SERVERS_FILE + "="
                     + liveServersFile().toAbsolutePath());
             LaunchOptions launch = new LaunchOptions(settings, flags, ProcessHandle.current());
-            CassandraServer started =
-                    CassandraServer.spawn(directory, layout.endpoint(number), options.commitLog(), launch);
+            CassandraServer started = CassandraServer.spawn(directory, endpoint, options.commitLog(), launch);
             process = started;
             Process watchdog = new ProcessBuilder("sh", "-c", WATCHDOG, Long.toString(pid()))
                     .redirectErrorStream(true)

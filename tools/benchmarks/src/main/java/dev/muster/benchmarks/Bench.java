@@ -10,6 +10,7 @@ import dev.muster.benchmarks.handoff.HandOffBenchmark;
 import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
+import dev.muster.benchmarks.journal.RequestCountBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
 import dev.muster.benchmarks.lifecycle.HotEntityBenchmark;
 import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
@@ -133,7 +134,11 @@ public final class Bench {
             new Case(
                     "history",
                     "how fast a reader catches up on a long history in Cassandra",
-                    HistoryReadBenchmark::run));
+                    HistoryReadBenchmark::run),
+            new Case(
+                    "requests",
+                    "requests to Cassandra per recovery, write and view update, by the length of the history",
+                    RequestCountBenchmark::run));
 
     private Bench() {}
 

@@ -15,13 +15,15 @@ import java.util.UUID;
  *   <li>An <b>announcement</b> precedes a fenced write. Its timestamp is one day after its second, in microseconds,
  *       plus the last six digits of the writer's epoch. A stale owner therefore cannot overwrite the entry of its
  *       successor.
- *   <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is the time of the original write in milliseconds.
+ * <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is an hour after its second, plus one microsecond
+ * for each second since the original write. Earlier releases use the time of that write in milliseconds, which a
+ * guardrail on old timestamps refuses.
  *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write
  *       those.
  * </ul>
  *
- * <p>The announcement of an <b>erasure</b> has the generation's end as its first sequence number, which sorts it between
- * the two generations. Its last one is the highest number before the erasure, and is therefore lower.
+ * <p>The announcement of an <b>erasure</b> has the generation's end as its first sequence number, which sorts it
+ * between the two generations. Its last one is the highest number before the erasure, and is therefore lower.
  */
 public record IndexEntry(
         long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long cellTimestamp) {
@@ -31,6 +33,7 @@ public record IndexEntry(
 
     private static final long MICROS_PER_SECOND = 1_000_000;
     private static final long ANNOUNCEMENT_OFFSET_SECONDS = 86_400;
+    private static final long REINDEXED_OFFSET_SECONDS = 3_600;
 
     /** The year 2001 in microseconds, which separates timestamps in milliseconds from those in microseconds. */
     private static final long MIN_MICROS = 1_000_000_000_000_000L;
@@ -49,7 +52,12 @@ public record IndexEntry(
 
     public static IndexEntry ofReindexedWrite(
             long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
-        return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, storedMillis);
+        return new IndexEntry(
+                second,
+                persistenceId,
+                firstSequenceNr,
+                lastSequenceNr,
+                reindexedBase(second) + Math.max(0, second - storedMillis / 1000));
     }
 
     public static IndexEntry ofUnfencedWrite(
@@ -59,6 +67,10 @@ public record IndexEntry(
 
     private static long announcementTimestamp(long second, long epoch) {
         return (second + ANNOUNCEMENT_OFFSET_SECONDS) * MICROS_PER_SECOND + epoch % MICROS_PER_SECOND;
+    }
+
+    private static long reindexedBase(long second) {
+        return (second + REINDEXED_OFFSET_SECONDS) * MICROS_PER_SECOND;
     }
 
     public boolean isErasure() {
@@ -78,12 +90,22 @@ public record IndexEntry(
      * returns empty.
      */
     public OptionalLong originalSecond() {
-        return cellTimestamp < MIN_MICROS ? OptionalLong.of(cellTimestamp / 1000) : OptionalLong.empty();
+        if (cellTimestamp < MIN_MICROS) {
+            return OptionalLong.of(cellTimestamp / 1000);
+        }
+        long ageSeconds = cellTimestamp - reindexedBase(second);
+        return ageSeconds >= 0 && ageSeconds <= second ? OptionalLong.of(second - ageSeconds) : OptionalLong.empty();
     }
 
     IndexEntry withSecond(long newSecond) {
-        long shift = originalSecond().isPresent() ? 0 : (newSecond - second) * MICROS_PER_SECOND;
+        long shift =
+                (newSecond - second) * (MICROS_PER_SECOND + (originalSecond().isPresent() ? 1 : 0));
         return new IndexEntry(newSecond, persistenceId, firstSequenceNr, lastSequenceNr, cellTimestamp + shift);
+    }
+
+    /** Returns the entry for the rest of a write, after its first events have been read. */
+    public IndexEntry startingAt(long sequenceNr) {
+        return new IndexEntry(second, persistenceId, sequenceNr, lastSequenceNr, cellTimestamp);
     }
 
     public boolean isEarlierInSameSecond(CassandraOffset offset) {

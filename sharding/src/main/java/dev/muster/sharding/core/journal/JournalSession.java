@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 
 /**
  * One writer's access to a journal and its snapshots. A recovery loads the snapshots and then calls {@link #replay}
- * once, or {@link #read} for each page. One of the two acquires the journal fence, which locks out the previous owner. The recovery counts toward
- * the limit on concurrent recoveries until its replay has ended or the session is closed.
+ * once, or {@link #read} for each page. One of the two acquires the journal fence, which locks out the previous owner.
+ * The recovery counts toward the limit on concurrent recoveries until its replay has ended or the session is closed.
  *
  * <p>Nothing blocks, and every future completes in bounded time, on any thread.
  */
@@ -97,8 +97,8 @@ public final class JournalSession {
     }
 
     /**
-     * Like {@link #replay}, but stops after a number of entries, and may be repeated. The recovery counts as in progress
-     * until {@link #endRecovery} is called.
+     * Like {@link #replay}, but stops after a number of entries, and may be repeated. The recovery counts as in
+     * progress until {@link #endRecovery} is called.
      */
     public CompletableFuture<Long> read(long fromSequenceNr, long maxEntries, Consumer<JournalEntry> consumer) {
         long highest = fencedAtNr;
@@ -124,12 +124,23 @@ public final class JournalSession {
      * {@link RejectedWriteException} if nothing was stored and the fence is still held.
      */
     public CompletableFuture<?> append(long firstSequenceNr, List<?> payloads) {
-        return system.limitJournalCall(journal.append(toEntries(firstSequenceNr, payloads)));
+        List<JournalEntry> entries = toEntries(firstSequenceNr, payloads);
+        return pace(() -> system.limitJournalCall(journal.append(entries)));
     }
 
     /** Like {@link #append}, but {@linkplain Journal#appendEach without atomicity}. */
     public CompletableFuture<?> appendEach(long firstSequenceNr, List<?> payloads) {
-        return system.limitJournalCall(journal.appendEach(toEntries(firstSequenceNr, payloads)));
+        List<JournalEntry> entries = toEntries(firstSequenceNr, payloads);
+        return pace(() -> system.limitJournalCall(journal.appendEach(entries)));
+    }
+
+    /** Bookkeeping goes first, because the writes of a whole shard may be waiting for it. */
+    private <T> CompletableFuture<T> pace(Supplier<CompletableFuture<T>> write) {
+        return isBookkeeping ? write.get() : system.pace(write, this::isClosed);
+    }
+
+    private synchronized boolean isClosed() {
+        return isClosed;
     }
 
     private List<JournalEntry> toEntries(long firstSequenceNr, List<?> payloads) {
@@ -146,7 +157,7 @@ public final class JournalSession {
      * Deletes the entries up to a sequence number. Later entries follow that number even if it has not been used yet.
      */
     public CompletableFuture<?> deleteTo(long sequenceNr) {
-        return system.limitJournalCall(journal.deleteTo(sequenceNr));
+        return pace(() -> system.limitJournalCall(journal.deleteTo(sequenceNr)));
     }
 
     /** Saves a snapshot, with the current time as its timestamp. */

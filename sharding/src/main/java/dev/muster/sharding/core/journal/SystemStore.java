@@ -13,6 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -30,6 +32,7 @@ public final class SystemStore implements Extension {
     private final Platform platform;
     private final RecoveryLimiter entityLimiter;
     private final RecoveryLimiter bookkeepingLimiter;
+    private final WritePacer pacer;
     private final ReplayMemory replayMemory = new ReplayMemory();
 
     /** The end of all saves of snapshots that are in flight, by the persistence id of their journal. */
@@ -46,6 +49,7 @@ public final class SystemStore implements Extension {
         this.platform = platform;
         this.entityLimiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
         this.bookkeepingLimiter = new RecoveryLimiter(limits.maxRecoveries(), executor);
+        this.pacer = new WritePacer(limits.maxWrites(), platform::nanoTime, executor);
     }
 
     public SystemStore(Store store, StoreLimits limits, ActorSystem system) {
@@ -59,8 +63,8 @@ public final class SystemStore implements Extension {
 
     /** Creates the access to the system's Pekko Persistence plugins, which have timeouts of their own. */
     public static SystemStore onPlugins(ExtendedActorSystem system) {
-        int maxRecoveries = StoreLimits.maxRecoveriesIn(system.settings().config());
-        return new SystemStore(new PluginStore(system), StoreLimits.withoutTimeouts(maxRecoveries), system);
+        return new SystemStore(
+                new PluginStore(system), StoreLimits.ofPlugins(system.settings().config()), system);
     }
 
     /** Returns the store itself, whose calls are not limited. */
@@ -163,5 +167,10 @@ public final class SystemStore implements Extension {
                         ? new TimeoutException(
                                 "the store has not responded for " + timeout.toMillis() + " ms (" + setting + ")")
                         : failure);
+    }
+
+    /** Starts a write of an entity once the store has room for it, unless the entity has stopped by then. */
+    public <T> CompletableFuture<T> pace(Supplier<CompletableFuture<T>> write, BooleanSupplier hasStopped) {
+        return pacer.run(write, hasStopped);
     }
 }

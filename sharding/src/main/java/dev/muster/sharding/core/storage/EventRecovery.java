@@ -250,10 +250,22 @@ final class EventRecovery implements PagedReplay.Listener {
         return true;
     }
 
+    /** Fails the recovery, and returns true, if a snapshot proves that there were more events. */
+    private boolean failOnLostEvents(long lastSequenceNr) {
+        if (plan.unusedSnapshotsUpTo() <= lastSequenceNr) {
+            return false;
+        }
+        failAsUnreadable(
+                new UnserializableMessage(
+                        "the store has lost the events " + (lastSequenceNr + 1) + " to " + plan.unusedSnapshotsUpTo()
+                                + ", and the snapshot that contains them has another state schema or another applyVersion; restore them, or convert the snapshot with upcastState(...)"));
+        return true;
+    }
+
     @Override
     public void onCompleted(long highestSequenceNr) {
         long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
-        if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem()) {
+        if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem() && !failOnLostEvents(lastSequenceNr)) {
             if (foreignItem != null) {
                 LOG.warn(
                         "[{}] ignores the data up to number {}, which other code stored under its persistence id",

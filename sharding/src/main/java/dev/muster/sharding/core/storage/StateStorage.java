@@ -50,7 +50,14 @@ final class StateStorage implements EntityStorage {
     /** The stored state, as long as it may have components that this release lacks and must keep. */
     private @Nullable EncodedValue storedWithUnknown;
 
+    /** The last state that was encoded, which the next member of a group continues before it is stored. */
+    private @Nullable MergedState lastEncoded;
+
+    private @Nullable Instance instance;
     private boolean hasLoggedRefusal;
+    private volatile boolean isClosed;
+
+    private record MergedState(Object state, @Nullable EncodedValue merged) {}
 
     StateStorage(Client entity, TypeStorage type, SystemStore system, Platform platform) {
         this.platform = platform;
@@ -77,9 +84,12 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
-        reportWhenComplete(
-                platform.orTimeout(system.store().acquireState(persistenceId).copy(), READ_TIMEOUT)
-                        .thenCompose(stored -> recoverFrom(instance, stored)));
+        this.instance = instance;
+        reportWhenComplete(system.pace(
+                        () -> platform.orTimeout(
+                                system.store().acquireState(persistenceId).copy(), READ_TIMEOUT),
+                        () -> isClosed)
+                .thenCompose(stored -> recoverFrom(instance, stored)));
     }
 
     @Override
@@ -87,6 +97,7 @@ final class StateStorage implements EntityStorage {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
         EncodedValue merged = keepUnknownComponents(encoded);
         StoredState stored = new StoredState(merged == null ? encoded : merged, deliveryState.get());
+        lastEncoded = storedWithUnknown == null ? null : new MergedState(state, merged);
         Supplier<CompletableFuture<?>> write = () -> {
             storedWithUnknown = merged;
             return write(state, stored);
@@ -97,11 +108,13 @@ final class StateStorage implements EntityStorage {
                         type.rollout().narrowerReaders().startWrite(() -> Stream.of(stored.state()), write)));
     }
 
+    @SuppressWarnings("ReferenceEquality") // A write that was discarded leaves the entity with its previous object.
     private @Nullable EncodedValue keepUnknownComponents(EncodedValue next) {
+        boolean isContinued =
+                lastEncoded != null && instance != null && instance.behavior().state() == lastEncoded.state();
+        EncodedValue previous = lastEncoded != null && isContinued ? lastEncoded.merged() : storedWithUnknown;
         try {
-            return storedWithUnknown == null
-                    ? null
-                    : type.rollout().keepUnknownComponents(type.protocol(), storedWithUnknown, next);
+            return previous == null ? null : type.rollout().keepUnknownComponents(type.protocol(), previous, next);
         } catch (ReleaseMismatchException refused) {
             if (!hasLoggedRefusal) {
                 hasLoggedRefusal = true;
@@ -118,6 +131,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public void erase() {
         storedWithUnknown = null;
+        lastEncoded = null;
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
@@ -136,6 +150,7 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void close() {
+        isClosed = true;
         if (patchLog != null) {
             patchLog.close();
         }
@@ -163,11 +178,13 @@ final class StateStorage implements EntityStorage {
     /** Replaces the record, or deletes it if {@code stored} is null. */
     private CompletableFuture<?> writeRecord(@Nullable StoredState stored) {
         long written = ++revision;
-        return platform.orTimeout(
-                system.store()
-                        .writeState(persistenceId, fence, written, stored)
-                        .thenRun(() -> fence = fence.withConfirmedRevision(written)),
-                WRITE_TIMEOUT);
+        return system.pace(
+                () -> platform.orTimeout(
+                        system.store()
+                                .writeState(persistenceId, fence, written, stored)
+                                .thenRun(() -> fence = fence.withConfirmedRevision(written)),
+                        WRITE_TIMEOUT),
+                () -> isClosed);
     }
 
     private @Nullable PatchLog activeLog() {

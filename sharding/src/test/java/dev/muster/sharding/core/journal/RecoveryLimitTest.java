@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.JournalEntry;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,8 @@ class RecoveryLimitTest {
         memory.openJournal("a")
                 .append(List.of(new JournalEntry(1, "event", 0, "writer")))
                 .join();
-        SystemStore store = new SystemStore(memory, StoreLimits.withoutTimeouts(1), null, Runnable::run);
+        SystemStore store = new SystemStore(
+                memory, new StoreLimits(1, Duration.ZERO, Duration.ZERO, Duration.ZERO), null, Runnable::run);
 
         assertThat(store.openJournal("a").loadSnapshot()).isCompleted();
 

@@ -1,0 +1,65 @@
+package dev.muster.persistence.cassandra;
+
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
+import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
+import dev.muster.persistence.store.SerializedEvent;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Marks the events after which a read should stop, about once per MiB. Cassandra limits a page only by its rows, and
+ * small events do not show that large ones follow.
+ *
+ * <p>A break is an empty row with the negated sequence number, which earlier releases never read. An event gets one
+ * with a probability that is proportional to its size, so a writer need not know what its predecessors have stored.
+ */
+final class PageBreaks {
+    /** The start of a statement that inserts an empty row. */
+    static final String INSERT_ROW = "INSERT INTO ${keyspace}.event (persistence_id, partition_nr, sequence_nr, epoch)";
+
+    private static final int MEAN_DISTANCE_BYTES = 1 << 20;
+
+    /** A range of this many events is read without looking for breaks, which saves a request. */
+    private static final int MAX_UNCHECKED_EVENTS = 4;
+
+    private static final String SELECT =
+            "SELECT sequence_nr FROM ${keyspace}.event WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? AND sequence_nr <= ?";
+
+    private PageBreaks() {}
+
+    static CompletableFuture<List<BoundStatement>> bindInserts(
+            CassandraSession session, PartitionKey partition, List<SerializedEvent> events) {
+        List<SerializedEvent> marked =
+                events.stream().filter(PageBreaks::endsPage).toList();
+        return marked.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : session.prepare(INSERT_ROW + " VALUES (?, ?, ?, 0)")
+                        .thenApply(insert -> marked.stream()
+                                .map(event -> insert.bind(
+                                        partition.persistenceId(), partition.partitionNr(), -event.sequenceNr()))
+                                .toList());
+    }
+
+    private static boolean endsPage(SerializedEvent event) {
+        byte[] payload = event.payload().bytes();
+        return payload != null
+                && new SplittableRandom(event.sequenceNr()).nextInt(MEAN_DISTANCE_BYTES) < payload.length;
+    }
+
+    /** Returns the sequence numbers at which the reads of an inclusive range end. The last is that of the range. */
+    static CompletableFuture<NavigableSet<Long>> read(
+            CassandraSession session, PartitionKey partition, long from, long to) {
+        NavigableSet<Long> ends = new TreeSet<>(List.of(to));
+        if (to - from < MAX_UNCHECKED_EVENTS) {
+            return CompletableFuture.completedFuture(ends);
+        }
+        return session.queryAllRows(SELECT, partition.persistenceId(), partition.partitionNr(), -to, -from)
+                .thenApply(rows -> {
+                    rows.forEach(row -> ends.add(-row.getLong(0)));
+                    return ends;
+                });
+    }
+}

@@ -1,0 +1,109 @@
+package dev.muster.cassandra;
+
+import com.sun.tools.attach.AttachNotSupportedException;
+import com.sun.tools.attach.VirtualMachine;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import javax.management.JMException;
+import javax.management.MBeanOperationInfo;
+import javax.management.MBeanParameterInfo;
+import javax.management.MBeanServerConnection;
+import javax.management.ObjectName;
+import javax.management.remote.JMXConnector;
+import javax.management.remote.JMXConnectorFactory;
+import javax.management.remote.JMXServiceURL;
+import org.jspecify.annotations.Nullable;
+
+/** Does what {@code nodetool} does, to a server that this JVM has started. Every method waits for the result. */
+public final class Nodetool {
+    private static final String STORAGE = "org.apache.cassandra.db:type=StorageService";
+    private static final String[] ALL_TABLES = {};
+
+    private final long pid;
+
+    public Nodetool(long pid) {
+        this.pid = pid;
+    }
+
+    public void flush(String keyspace) {
+        invoke(STORAGE, "forceKeyspaceFlush", keyspace, ALL_TABLES);
+    }
+
+    /** Flushes the keyspace, and then compacts it. */
+    public void compact(String keyspace) {
+        flush(keyspace);
+        invoke(STORAGE, "forceKeyspaceCompaction", false, keyspace, ALL_TABLES);
+    }
+
+    public void snapshot(String keyspace, String name) {
+        invoke(STORAGE, "takeSnapshot", name, Map.of(), new String[] {keyspace});
+    }
+
+    /** Loads a table's files from a directory, and leaves them there. */
+    public void importTable(String keyspace, String table, String directory) {
+        Object failed = invoke(
+                "org.apache.cassandra.db:type=Tables,keyspace=" + keyspace + ",table=" + table,
+                "importNewSSTables",
+                Set.of(directory),
+                true,
+                true,
+                true,
+                true,
+                true,
+                false,
+                true);
+        if (!List.of().equals(failed)) {
+            throw new IllegalStateException("Failed to import " + failed);
+        }
+    }
+
+    /** Runs a full repair of the keyspace. */
+    public void repair(String keyspace) throws InterruptedException {
+        Object command =
+                Objects.requireNonNull(invoke(STORAGE, "repairAsync", keyspace, Map.of("incremental", "false")));
+        while (true) {
+            Object status = invoke(STORAGE, "getParentRepairStatus", command);
+            if (status instanceof List<?> lines && !lines.get(0).equals("IN_PROGRESS")) {
+                if (!lines.get(0).equals("COMPLETED")) {
+                    throw new IllegalStateException("The repair failed: " + lines);
+                }
+                return;
+            }
+            Thread.sleep(250);
+        }
+    }
+
+    /** Finds the operation by its name and the number of its parameters. */
+    private @Nullable Object invoke(String bean, String operation, Object... arguments) {
+        try (JMXConnector connector = JMXConnectorFactory.connect(new JMXServiceURL(startAgent()))) {
+            MBeanServerConnection server = connector.getMBeanServerConnection();
+            ObjectName name = new ObjectName(bean);
+            MBeanOperationInfo found = Arrays.stream(server.getMBeanInfo(name).getOperations())
+                    .filter(info -> info.getName().equals(operation) && info.getSignature().length == arguments.length)
+                    .findFirst()
+                    .orElseThrow();
+            return server.invoke(
+                    name,
+                    operation,
+                    arguments,
+                    Arrays.stream(found.getSignature())
+                            .map(MBeanParameterInfo::getType)
+                            .toArray(String[]::new));
+        } catch (IOException | JMException | AttachNotSupportedException failed) {
+            throw new IllegalStateException("Failed to run " + operation + " on Cassandra", failed);
+        }
+    }
+
+    private String startAgent() throws IOException, AttachNotSupportedException {
+        VirtualMachine server = VirtualMachine.attach(Long.toString(pid));
+        try {
+            return server.startLocalManagementAgent();
+        } finally {
+            server.detach();
+        }
+    }
+}
