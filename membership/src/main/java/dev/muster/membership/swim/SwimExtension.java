@@ -94,7 +94,9 @@ public final class SwimExtension implements Extension {
         return running.map(swim -> swim.view().health()).orElse(MembershipHealth.UNKNOWN);
     }
 
-    /** Returns the {@linkplain Swim#suspicionThreshold threshold} of the levels in {@link #health}, or 0 without SWIM. */
+    /**
+     * Returns the {@linkplain Swim#suspicionThreshold threshold} of the levels in {@link #health}, or 0 without SWIM.
+     */
     public double suspicionThreshold() {
         return running.map(swim -> swim.view().suspicionThreshold).orElse(0.0);
     }

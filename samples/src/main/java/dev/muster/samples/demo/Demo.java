@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point of {@code ./muster demo}. It starts the node processes and then either serves the page and handles key presses, or runs
- * the {@link ScriptedCheck}.
+ * The entry point of {@code ./muster demo}. It starts the node processes and then either serves the page and handles
+ * key presses, or runs the {@link ScriptedCheck}.
  */
 public final class Demo {
     private static final PrintStream OUT = System.out;

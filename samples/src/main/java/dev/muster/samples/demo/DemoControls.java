@@ -17,7 +17,10 @@ import java.util.Optional;
  * Thread safe.
  */
 final class DemoControls {
-    /** How long the resolver waits for a partition to heal. With the default, a visitor could hardly write on both sides. */
+    /**
+     * How long the resolver waits for a partition to heal. With the default, a visitor could hardly write on both
+     * sides.
+     */
     static final int GRACE_SECONDS = 15;
 
     static final List<String> NODE_FLAGS = List.of(

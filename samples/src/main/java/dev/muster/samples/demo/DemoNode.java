@@ -92,7 +92,8 @@ public final class DemoNode {
     }
 
     /**
-     * Handles the lines that the parent process writes to standard input. When the input closes, the node stops. If it is still starting, or the parent is gone, the process exits within a few seconds in any case.
+     * Handles the lines that the parent process writes to standard input. When the input closes, the node stops. If it
+     * is still starting, or the parent is gone, the process exits within a few seconds in any case.
      */
     private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
         Optional<ProcessHandle> parent = ProcessHandle.current().parent();

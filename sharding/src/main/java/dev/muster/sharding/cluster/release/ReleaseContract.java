@@ -9,6 +9,7 @@ import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.workflow.WorkflowType;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -24,7 +25,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 
 /**
  * The record, kept in the store, of the schemas in which entities are stored. The release that the contract describes
@@ -78,6 +81,8 @@ public record ReleaseContract(
      *     store
      * @param abortedLines the same for each release that joined, but never became the contract's release
      * @param hasOtherRelease whether a release with a different schema has joined since the contract was settled
+     * @param releases the application's releases in the order in which they first became the contract's, each as its
+     *     checksum and that of this type
      * @param newerComponents the names of the stored components that the contract's release lacks and must keep
      */
     public record TypeContract(
@@ -85,16 +90,20 @@ public record ReleaseContract(
             List<List<String>> legacyLines,
             List<List<String>> abortedLines,
             boolean hasOtherRelease,
-            SortedSet<String> newerComponents) {
+            SortedSet<String> newerComponents,
+            List<String> releases) {
+        private static final int MAX_RELEASES = 100;
+
         public TypeContract {
             currentLines = List.copyOf(currentLines);
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
+            releases = List.copyOf(releases);
             newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
         TypeContract(List<String> lines) {
-            this(lines, List.of(), List.of(), false, new TreeSet<>());
+            this(lines, List.of(), List.of(), false, new TreeSet<>(), List.of());
         }
 
         TypeContract withAborted(List<String> stored) {
@@ -105,24 +114,47 @@ public record ReleaseContract(
             }
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
-            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents);
+            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents, releases);
+        }
+
+        /** Notes a release of the application in which the type has its current schema. */
+        TypeContract withRelease(String checksum) {
+            List<String> all =
+                    new ArrayList<>(releases.subList(Math.max(0, releases.size() + 1 - MAX_RELEASES), releases.size()));
+            all.add(checksum + ":" + checksumOf(currentLines));
+            return indexOf(checksum + ":.*") >= 0
+                    ? this
+                    : new TypeContract(currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, all);
+        }
+
+        /** Returns whether a release of the application has served before the latest one with the current schema. */
+        boolean isRollbackTo(String checksum) {
+            int index = indexOf(checksum + ":.*");
+            return index >= 0 && index < indexOf(".*:" + checksumOf(currentLines));
+        }
+
+        private int indexOf(String pattern) {
+            return IntStream.range(0, releases.size())
+                    .filter(index -> releases.get(index).matches(pattern))
+                    .max()
+                    .orElse(-1);
         }
 
         /** Returns the entry that replaces this one once all members have the given protocol lines. */
         TypeContract settleTo(List<String> lines, SortedSet<String> newer) {
             if (currentLines.equals(lines)) {
-                return new TypeContract(currentLines, legacyLines, abortedLines, false, newer);
+                return new TypeContract(currentLines, legacyLines, abortedLines, false, newer, releases);
             }
             List<String> stored = storedLines(currentLines);
             List<List<String>> all = new ArrayList<>(legacyLines);
             if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
                 all.add(stored);
             }
-            return new TypeContract(lines, all, abortedLines, false, newer);
+            return new TypeContract(lines, all, abortedLines, false, newer, releases);
         }
 
         private static List<String> storedLines(List<String> lines) {
@@ -159,7 +191,7 @@ public record ReleaseContract(
                 protocols,
                 type -> Stream.of(type.legacyLines(), type.abortedLines(), joinedReleases.values())
                         .flatMap(Collection::stream)));
-        protocols.forEach(protocol -> risks.addAll(findRollbackRisks(protocol.schema())));
+        protocols.forEach(protocol -> risks.addAll(findRollbackRisks(protocol.schema(), protocols)));
         return risks;
     }
 
@@ -167,36 +199,31 @@ public record ReleaseContract(
      * Returns the newer components of the contract's release that are in elements. The reader could not change such an
      * element without losing them, so it is refused if they have values.
      */
-    private List<DataRisk> findRollbackRisks(EntitySchema reader) {
+    private List<DataRisk> findRollbackRisks(EntitySchema reader, Collection<TypeProtocol> protocols) {
         SortedSet<UnreadComponent> unread = readerSchema(reader.typeName())
                 .map(current -> SchemaComparison.findOverlap(current, reader).unread())
                 .orElseGet(TreeSet::new);
         return unread.stream()
                 .filter(component -> reader.isInElementOfState(component.recordName()))
-                .filter(component -> componentHistory(reader).newer().contains(component))
+                .filter(component -> componentHistory(reader, protocols).newer().contains(component))
                 .map(component -> DataRisk.ofNewerComponent(reader.typeName(), component))
                 .toList();
     }
 
     /** Returns which of the stored components that a release lacks it has removed, and which a newer one has added. */
-    public ComponentHistory componentHistory(EntitySchema reader) {
+    public ComponentHistory componentHistory(EntitySchema reader, Collection<TypeProtocol> release) {
         String name = reader.typeName();
         TypeContract type = types.get(name);
         if (type == null) {
             return ComponentHistory.EMPTY;
         }
-        List<EntitySchema> current = readerSchema(name).stream().toList();
-        List<EntitySchema> joined = joinedSchemas(name, hash -> true);
+        ComponentHistory.Writers writers = new ComponentHistory.Writers(
+                schemasIn(type.legacyLines().stream(), name),
+                readerSchema(name).orElse(reader),
+                schemasIn(type.abortedLines().stream(), name),
+                joinedSchemas(name, hash -> true));
         return ComponentHistory.of(
-                reader,
-                concat(schemasIn(type.legacyLines().stream(), name), current),
-                concat(schemasIn(type.abortedLines().stream(), name), joined),
-                concat(current, joined),
-                type.newerComponents());
-    }
-
-    private static <T> List<T> concat(List<T> first, List<T> second) {
-        return Stream.concat(first.stream(), second.stream()).toList();
+                reader, writers, type.isRollbackTo(releaseChecksum(release)), type.newerComponents());
     }
 
     /** Returns the likely risks in what the contract's release and the given members may store from now on. */
@@ -338,11 +365,12 @@ public record ReleaseContract(
                 nextAbsent.add(protocol.name());
             }
             List<String> lines = protocol.schema().lines();
-            next.merge(
+            TypeContract type = types.getOrDefault(protocol.name(), new TypeContract(lines));
+            next.put(
                     protocol.name(),
-                    new TypeContract(lines),
-                    (typeContract, own) ->
-                            typeContract.currentLines().equals(lines) ? typeContract : typeContract.withOtherRelease());
+                    type.currentLines().equals(lines)
+                            ? type.withRelease(releaseChecksum(protocols))
+                            : type.withOtherRelease());
             WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
             if (!protocol.steps().isEmpty()) {
                 nextSteps.put(protocol.name(), before.withJoinedRelease(protocol.steps()));
@@ -436,11 +464,13 @@ public record ReleaseContract(
         for (TypeProtocol protocol : persistentOnly(protocols)) {
             List<String> lines = protocol.schema().lines();
             SortedSet<String> newer = new TreeSet<>();
-            componentHistory(protocol.schema()).newer().forEach(component -> newer.add(component.name()));
+            componentHistory(protocol.schema(), protocols).newer().forEach(component -> newer.add(component.name()));
             next.compute(
                     protocol.name(),
-                    (name, typeContract) ->
-                            typeContract == null ? new TypeContract(lines) : typeContract.settleTo(lines, newer));
+                    (name, typeContract) -> (typeContract == null
+                                    ? new TypeContract(lines)
+                                    : typeContract.settleTo(lines, newer))
+                            .withRelease(releaseChecksum(protocols)));
         }
         joinedReleases
                 .values()
@@ -477,6 +507,7 @@ public record ReleaseContract(
      *   <li>{@code ~} and a number n for a line of the n-th aborted schema
      *   <li>{@code ?} for a type that a release with a different schema has joined
      *   <li>{@code !} for a type and one of its newer components
+     *   <li>{@code ^} for a type and one of its releases
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
@@ -490,6 +521,7 @@ public record ReleaseContract(
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
             typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));
+            typeContract.releases().forEach(release -> text.add("^ " + type.getKey() + " " + release));
             if (typeContract.hasOtherRelease()) {
                 text.add("? " + type.getKey());
             }
@@ -517,6 +549,7 @@ public record ReleaseContract(
         SortedMap<String, SortedMap<Integer, List<String>>> abortedLines = new TreeMap<>();
         Set<String> typesWithOtherRelease = new HashSet<>();
         SortedMap<String, SortedSet<String>> newerComponents = new TreeMap<>();
+        SortedMap<String, List<String>> releases = new TreeMap<>();
         SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
         SortedSet<String> absentTypes = new TreeSet<>();
         SortedMap<String, List<String>> joinedReleases = new TreeMap<>();
@@ -534,6 +567,9 @@ public record ReleaseContract(
             } else if (marker.equals("!")) {
                 newerComponents
                         .computeIfAbsent(typeName, name -> new TreeSet<>())
+                        .add(rest.substring(typeName.length() + 1));
+            } else if (marker.equals("^")) {
+                releases.computeIfAbsent(typeName, name -> new ArrayList<>())
                         .add(rest.substring(typeName.length() + 1));
             } else if (marker.equals("-")) {
                 absentTypes.add(typeName);
@@ -562,7 +598,21 @@ public record ReleaseContract(
                                 .getOrDefault(name, Collections.emptySortedMap())
                                 .values()),
                         typesWithOtherRelease.contains(name),
-                        newerComponents.getOrDefault(name, new TreeSet<>()))));
+                        newerComponents.getOrDefault(name, new TreeSet<>()),
+                        releases.getOrDefault(name, List.of()))));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
+    }
+
+    private static String releaseChecksum(Collection<TypeProtocol> protocols) {
+        return checksumOf(protocols.stream()
+                .flatMap(protocol -> protocol.schema().lines().stream())
+                .sorted()
+                .toList());
+    }
+
+    private static String checksumOf(List<String> lines) {
+        CRC32 checksum = new CRC32();
+        checksum.update(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(checksum.getValue());
     }
 }

@@ -189,7 +189,7 @@ public final class ReleaseManager {
         for (TypeProtocol type : protocols()) {
             RolloutGuard rollout = rollouts.apply(type.name());
             rollout.setOtherReleases(others);
-            rollout.setComponentHistory(contract.componentHistory(type.schema()));
+            rollout.setComponentHistory(contract.componentHistory(type.schema(), protocols()));
             rollout.narrowerReaders().update(type.schema(), contract.joinedSchemas(type.name(), readers::contains));
         }
     }

@@ -92,7 +92,8 @@ record RecoveryPlan(
 
     private static long newestSequenceNrIn(List<Candidate> candidates, SnapshotSlot slot) {
         Candidate newest = newest(candidates, candidate -> candidate.slot() == slot);
-        return newest == null ? 0 : newest.sequenceNr();
+        // A partial snapshot is replaced first, because only one release can use it.
+        return newest == null || newest.coverage() == Coverage.PARTIAL ? 0 : newest.sequenceNr();
     }
 
     private static @Nullable Candidate newest(List<Candidate> candidates, Predicate<Candidate> condition) {

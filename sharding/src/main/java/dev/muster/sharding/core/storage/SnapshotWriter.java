@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 /**
  * Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe.
  *
- * <p>A state is <em>partial</em> if recovery has ignored a value of a newer release. Its snapshots are marked, so that
- * only this release uses them, and they replace nothing that the newer release needs to compute the whole state.
+ * <p>A state is <em>partial</em> if recovery has ignored a value that another release needs. Its snapshots are marked,
+ * so that only this release uses them, and they replace nothing that the other release needs to compute the whole
+ * state.
  */
 final class SnapshotWriter {
     private static final Logger LOG = OneLineLogger.of(SnapshotWriter.class);
@@ -47,7 +48,7 @@ final class SnapshotWriter {
 
     private long erasedAtNr;
 
-    private boolean isPartial;
+    private boolean hasIgnoredValues;
 
     /** The slot in which a partial snapshot does not replace the whole one that recovery has started from. */
     private SnapshotSlot partialSlot = SnapshotSlot.FIRST;
@@ -72,7 +73,7 @@ final class SnapshotWriter {
         lastSnapshot = null;
         deferredDeletion = null;
         sinceSnapshot.reset();
-        isPartial = false;
+        hasIgnoredValues = false;
         partialSlot = start == null
                 ? slot
                 : start.coverage() == Coverage.PARTIAL
@@ -85,7 +86,7 @@ final class SnapshotWriter {
 
     /** Notes an event that recovery has applied. */
     void onReplayed(EncodedValue event) {
-        if (!isPartial) {
+        if (!hasIgnoredValues) {
             storage.type()
                     .rollout()
                     .findIgnoredInEvent(storage.type().protocol(), event)
@@ -95,7 +96,7 @@ final class SnapshotWriter {
     }
 
     private void markPartial(@Nullable String ignored) {
-        isPartial = true;
+        hasIgnoredValues = true;
         slot = partialSlot;
         if (ignored != null && !storage.type().rollout().isInProgress()) {
             LOG.warn(
@@ -116,7 +117,7 @@ final class SnapshotWriter {
     void startGeneration(long sequenceNr) {
         eventCounter = new EventCounter(keptEvents(), sequenceNr);
         erasedAtNr = sequenceNr;
-        isPartial = false;
+        hasIgnoredValues = false;
         sinceSnapshot.reset();
     }
 
@@ -165,7 +166,7 @@ final class SnapshotWriter {
         long deletableTo = counter().deletableUpTo();
         SnapshotSchema schema = storage.type().protocol().snapshotSchema();
         SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
-                .withMetadata(isPartial ? schema.partialFingerprint() : schema.fingerprint());
+                .withMetadata(isPartial() ? schema.partialFingerprint() : schema.fingerprint());
         lastSnapshot = metadata;
         storage.whenComplete(
                 storage.session().saveSnapshot(metadata, snapshot),
@@ -263,7 +264,12 @@ final class SnapshotWriter {
 
     /** Returns whether another release may need the events, or the snapshots in the other slot. */
     private boolean isNeededByOtherRelease() {
-        return isPartial || storage.type().rollout().isInProgress();
+        return isPartial() || storage.type().rollout().isInProgress();
+    }
+
+    /** The state becomes whole once no release that reads the ignored values can return. */
+    private boolean isPartial() {
+        return hasIgnoredValues && storage.type().rollout().mayHaveUnknownComponents();
     }
 
     private String idOf(SnapshotSlot snapshotSlot) {

@@ -81,7 +81,7 @@ public record TypeStorage(
             try {
                 Object state = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
                 boolean isPartlyRead = usability == Usability.ONLY_IF_EVENTS_DELETED
-                        && RolloutGuard.findIgnoredInSnapshot(protocol, stored.state())
+                        && rollout.findIgnoredInSnapshot(protocol, stored.state())
                                 .isPresent();
                 Coverage coverage =
                         isPartial(snapshot) ? Coverage.PARTIAL : isPartlyRead ? Coverage.PARTLY_READ : Coverage.WHOLE;

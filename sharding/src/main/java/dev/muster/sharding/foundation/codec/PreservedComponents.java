@@ -2,48 +2,68 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the components that this release lacks from a stored state into the state that replaces it, at any depth.
  *
- * <p>A record that is a component or the value of a map entry continues the one that had that name or key. An element
- * has no name, so it continues an equal element of the same list or set. What is left continues an equal record that is
- * left anywhere else, which has then been moved. If a record is still left over and the new state has gained one of its
- * type, it may have been changed or replaced, and nothing shows which. The write is then refused if that would lose a
- * newer release's value. If no record of its type was gained, it has been deleted.
+ * <p>A record continues the one that had its name or key, or an equal element of its list or set. A record that has
+ * left its place continues as an equal one that has appeared in a new place. In every other case in which a record may
+ * live on, nothing shows where, so the write is refused if that would lose or misplace a newer release's value.
  */
 final class PreservedComponents {
     private final String storedName;
-    private final Predicate<UnreadComponent> isKept;
-    private final Predicate<UnreadComponent> isRequired;
-    private final List<StoredPart> lost = new ArrayList<>();
-    private final List<StoredPart> gained = new ArrayList<>();
+    private final Rules rules;
+
+    /** The records that have changed under their name or key, and the parts without a counterpart. */
+    private final List<Step> changed = new ArrayList<>();
+
+    private final List<Placed> lost = new ArrayList<>();
+    private final List<Placed> gained = new ArrayList<>();
     private boolean hasCopied;
 
-    private PreservedComponents(
-            String storedName, Predicate<UnreadComponent> isKept, Predicate<UnreadComponent> isRequired) {
+    /**
+     * What is known about the components that this release lacks.
+     *
+     * @param isKept selects those to copy
+     * @param isRequired selects the values that must not be lost
+     * @param hasPlace selects those that a newer release is known to have
+     */
+    record Rules(
+            Predicate<UnreadComponent> isKept,
+            BiPredicate<UnreadComponent, JsonNode> isRequired,
+            Predicate<UnreadComponent> hasPlace) {}
+
+    private record Step(StoredPart stored, StoredPart next) {}
+
+    /** @param map identifies the map of which the part is a value; null if it is not one */
+    private record Placed(StoredPart part, @Nullable Object map) {}
+
+    private PreservedComponents(String storedName, Rules rules) {
         this.storedName = storedName;
-        this.isKept = isKept;
-        this.isRequired = isRequired;
+        this.rules = rules;
     }
 
-    /** Returns the first component with a value that this release lacks and that matches, in a value of its shape. */
+    /** Returns the first component that this release lacks and whose value matches, in a value of its shape. */
     static Optional<UnreadComponent> findUnknown(
-            String storedName, StoredPart value, Predicate<UnreadComponent> condition) {
+            String storedName, StoredPart value, BiPredicate<UnreadComponent, JsonNode> condition) {
         List<UnreadComponent> found = new ArrayList<>();
         value.forEachRecord(record -> {
             found.addAll(unknownIn(storedName, record, condition));
@@ -53,57 +73,65 @@ final class PreservedComponents {
     }
 
     private static List<UnreadComponent> unknownIn(
-            String storedName, StoredPart record, Predicate<UnreadComponent> condition) {
-        return record.unknownComponents().entrySet().stream()
-                .filter(component -> !ReadabilityChecker.isEmptyValue(component.getValue()))
-                .map(component -> new UnreadComponent(storedName, nameOf(record), component.getKey()))
-                .filter(condition)
+            String storedName, StoredPart record, BiPredicate<UnreadComponent, JsonNode> condition) {
+        return record.unknownComponents().keySet().stream()
+                .map(name -> new UnreadComponent(storedName, nameOf(record), name))
+                .filter(component -> condition.test(component, record.value().get(component.name())))
                 .toList();
     }
 
     /**
      * Adds the unknown components of {@code stored} to {@code next}, and returns whether there were any.
      *
-     * @param isKept selects the components to copy
-     * @param isRequired selects those of them whose values must not be lost
-     * @throws ReleaseMismatchException if such a value has no certain place in {@code next}
+     * @throws ReleaseMismatchException if a required value has no certain place in {@code next}
      */
-    static boolean copy(
-            String storedName,
-            StoredPart stored,
-            StoredPart next,
-            Predicate<UnreadComponent> isKept,
-            Predicate<UnreadComponent> isRequired) {
-        PreservedComponents copier = new PreservedComponents(storedName, isKept, isRequired);
+    static boolean copy(String storedName, StoredPart stored, StoredPart next, Rules rules) {
+        PreservedComponents copier = new PreservedComponents(storedName, rules);
         copier.continueAt(stored, next);
         copier.followMoves();
         return copier.hasCopied;
     }
 
     private void continueAt(StoredPart stored, StoredPart next) {
-        if (!stored.shape().equals(next.shape())) {
-            lost.add(stored);
-            gained.add(next);
+        if (stored.shape() instanceof ValueShape.Struct && next.shape() instanceof ValueShape.Struct) {
+            if (stored.knownContent().equals(next.knownContent())) {
+                copyOwnValues(stored, next);
+            } else {
+                changed.add(new Step(stored, next));
+            }
+            continueChildren(stored, next, null);
+        } else if (!stored.shape().equals(next.shape())) {
+            lost.add(new Placed(stored, null));
+            gained.add(new Placed(next, null));
         } else if (stored.shape() instanceof ValueShape.Sequence) {
             continueElements(stored, next);
         } else {
-            stored.unknownComponents().forEach((name, value) -> {
-                if (isKept.test(new UnreadComponent(storedName, nameOf(stored), name))) {
-                    ((ObjectNode) next.value()).set(name, value);
-                    hasCopied = true;
-                }
-            });
-            Map<String, StoredPart> successors = next.children();
-            stored.children().forEach((name, child) -> {
-                StoredPart successor = successors.remove(name);
-                if (successor == null) {
-                    lost.add(child);
-                } else {
-                    continueAt(child, successor);
-                }
-            });
-            gained.addAll(successors.values());
+            continueChildren(stored, next, new Object());
         }
+    }
+
+    /** Another variant of a sealed type gets only the components that the newer release has given it too. */
+    private void copyOwnValues(StoredPart stored, StoredPart next) {
+        Predicate<UnreadComponent> isCopied = stored.shape().equals(next.shape()) ? rules.isKept() : rules.hasPlace();
+        stored.unknownComponents().forEach((name, value) -> {
+            if (isCopied.test(new UnreadComponent(storedName, nameOf(next), name))) {
+                ((ObjectNode) next.value()).set(name, value);
+                hasCopied = true;
+            }
+        });
+    }
+
+    private void continueChildren(StoredPart stored, StoredPart next, @Nullable Object map) {
+        Map<String, StoredPart> successors = next.children();
+        stored.children().forEach((name, child) -> {
+            StoredPart successor = successors.remove(name);
+            if (successor == null) {
+                lost.add(new Placed(child, map));
+            } else {
+                continueAt(child, successor);
+            }
+        });
+        successors.values().forEach(child -> gained.add(new Placed(child, map)));
     }
 
     private void continueElements(StoredPart stored, StoredPart next) {
@@ -117,9 +145,9 @@ final class PreservedComponents {
             while (!equal.isEmpty() && !remaining.isEmpty()) {
                 continueAt(equal.remove(), remaining.remove());
             }
-            lost.addAll(equal);
+            equal.forEach(part -> lost.add(new Placed(part, null)));
         });
-        successors.values().forEach(gained::addAll);
+        successors.values().forEach(parts -> parts.forEach(part -> gained.add(new Placed(part, null))));
     }
 
     private static Map<String, Deque<StoredPart>> groupByContent(Iterable<StoredPart> parts) {
@@ -135,55 +163,94 @@ final class PreservedComponents {
         for (StoredPart part : equal) {
             List<JsonNode> values = new ArrayList<>();
             part.forEachRecord(record -> {
-                unknownIn(storedName, record, isRequired)
+                unknownIn(storedName, record, rules.isRequired())
                         .forEach(component -> values.add(record.value().get(component.name())));
                 return true;
             });
             variants.add(values);
         }
         if (variants.size() > 1) {
-            equal.forEach(part -> findUnknown(storedName, part, isRequired).ifPresent(PreservedComponents::refuse));
+            equal.forEach(this::requireNoValueIn);
         }
     }
 
     private void followMoves() {
-        List<StoredPart> lostRecords = new ArrayList<>();
-        lost.forEach(part -> part.forEachRecord(lostRecords::add));
-        Map<String, Deque<StoredPart>> sources = groupByContent(lostRecords);
-        Set<ValueShape> gainedShapes = new HashSet<>();
-        Set<String> movedContents = new HashSet<>();
-        for (StoredPart part : List.copyOf(gained)) {
-            part.forEachRecord(record -> {
-                String content = record.knownContent();
-                StoredPart source =
-                        sources.getOrDefault(content, new ArrayDeque<>()).peek();
-                if (source == null) {
-                    gainedShapes.add(record.shape());
-                    return true;
+        List<StoredPart> leavers = new ArrayList<>();
+        Map<JsonNode, @Nullable Object> formerMaps = new IdentityHashMap<>();
+        lost.forEach(placed -> placed.part().forEachRecord(record -> {
+            leavers.add(record);
+            formerMaps.put(record.value(), placed.map());
+            return false;
+        }));
+        Map<String, Deque<StoredPart>> sources = groupByContent(leavers);
+        Set<JsonNode> moved = Collections.newSetFromMap(new IdentityHashMap<>());
+        List<Placed> arrivals = new ArrayList<>();
+        for (Placed placed : List.copyOf(gained)) {
+            placed.part().forEachRecord(record -> {
+                Deque<StoredPart> equal = sources.get(record.knownContent());
+                if (equal == null || equal.isEmpty()) {
+                    return arrivals.add(new Placed(record, placed.map()));
                 }
-                movedContents.add(content);
-                source.forEachRecord(moved -> Objects.requireNonNull(sources.get(moved.knownContent()))
-                        .removeIf(other -> isSame(other, moved)));
-                continueAt(source, record);
+                requireInterchangeable(equal);
+                if (placed.map() != null
+                        && placed.map().equals(formerMaps.get(equal.element().value()))) {
+                    requireNoValueIn(equal.element()); // Its key has changed, or the new entry is equal by chance.
+                }
+                moved.add(equal.element().value());
+                continueAt(equal.remove(), record);
                 return false;
             });
         }
-        Map<String, Deque<StoredPart>> all = groupByContent(lostRecords);
-        sources.forEach((content, left) -> {
-            if (!left.isEmpty() && movedContents.contains(content)) {
-                requireInterchangeable(Objects.requireNonNull(all.get(content)));
-            }
-            left.stream()
-                    .filter(record -> gainedShapes.contains(record.shape()))
-                    .flatMap(record -> unknownIn(storedName, record, isRequired).stream())
-                    .findFirst()
-                    .ifPresent(PreservedComponents::refuse);
-        });
+        List<Placed> departures = new ArrayList<>();
+        lost.forEach(placed -> placed.part()
+                .forEachRecord(
+                        record -> !moved.contains(record.value()) && departures.add(new Placed(record, placed.map()))));
+        continueChanged(departures, arrivals);
+        departures.forEach(departure -> requireDeleted(departure, arrivals));
     }
 
-    @SuppressWarnings("ReferenceEquality") // Equal records in different places are different records.
-    private static boolean isSame(StoredPart one, StoredPart other) {
-        return one.value() == other.value();
+    /** A changed record may instead have moved to, or come from, a place where an equal one has appeared or disappeared. */
+    private void continueChanged(List<Placed> departures, List<Placed> arrivals) {
+        Map<String, Deque<StoredPart>> before = groupByContent(Stream.concat(
+                        departures.stream().map(Placed::part), changed.stream().map(Step::stored))
+                .toList());
+        Set<String> after = Stream.concat(
+                        arrivals.stream().map(Placed::part), changed.stream().map(Step::next))
+                .map(StoredPart::knownContent)
+                .collect(Collectors.toSet());
+        before.forEach((content, records) -> {
+            if (after.contains(content)) {
+                records.forEach(this::requireNoValueIn);
+            }
+        });
+        for (Step step : changed) {
+            if (after.contains(step.stored().knownContent())
+                    || before.containsKey(step.next().knownContent())) {
+                requireNoValueIn(step.stored());
+            } else {
+                copyOwnValues(step.stored(), step.next());
+            }
+        }
+    }
+
+    /** A record may live on as a new one that could hold its value, unless that only has another key in the same map. */
+    private void requireDeleted(Placed departure, List<Placed> arrivals) {
+        for (UnreadComponent component : unknownIn(storedName, departure.part(), rules.isRequired())) {
+            for (Placed arrival : arrivals) {
+                boolean hasPlace =
+                        arrival.part().shape().equals(departure.part().shape())
+                                || rules.hasPlace()
+                                        .test(new UnreadComponent(
+                                                storedName, nameOf(arrival.part()), component.name()));
+                if (hasPlace && (departure.map() == null || !departure.map().equals(arrival.map()))) {
+                    refuse(component);
+                }
+            }
+        }
+    }
+
+    private void requireNoValueIn(StoredPart part) {
+        findUnknown(storedName, part, rules.isRequired()).ifPresent(PreservedComponents::refuse);
     }
 
     static void refuse(UnreadComponent component) {

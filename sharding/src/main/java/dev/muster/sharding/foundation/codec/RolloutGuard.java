@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -106,28 +106,39 @@ public final class RolloutGuard {
         history = newHistory;
     }
 
-    /** Returns a newer release's component whose value this release ignores in a stored event. */
+    /** Returns a component whose value this release ignores in a stored event, and that another release may need. */
     public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, EncodedValue event) {
         return mayHaveUnknownComponents()
                 ? PreservedComponents.findUnknown(
-                        event.name(), protocol.parseEvent(event), component -> isNewer(protocol, component))
+                        event.name(),
+                        protocol.parseEvent(event),
+                        (component, value) ->
+                                hasValue(component, value) && (isInProgress() || isKnownNewer(protocol, component)))
                 : Optional.empty();
     }
 
-    /**
-     * Returns a component whose value this release ignores in a snapshot. The history does not cover the states of
-     * event-sourced entities, so only a declaration shows that it was removed.
-     */
-    public static Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, EncodedValue state) {
-        return state.name().equals(protocol.snapshotSchema().currentStateName())
-                ? PreservedComponents.findUnknown(
-                        state.name(),
-                        protocol.parseState(state),
-                        component -> !protocol.schema().declaresDropOf(component))
+    /** Returns the same for a snapshot. The history does not cover the states of event-sourced entities. */
+    public Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, EncodedValue state) {
+        return mayHaveUnknownComponents()
+                        && state.name().equals(protocol.snapshotSchema().currentStateName())
+                ? PreservedComponents.findUnknown(state.name(), protocol.parseState(state), (component, value) -> true)
                 : Optional.empty();
     }
 
-    /** Returns whether a stored state may have components that {@link #keepUnknownComponents} has to keep. */
+    /** The outermost record of a legacy version has no name in the schema, so its version stands for it. */
+    private boolean isKnownNewer(TypeProtocol protocol, UnreadComponent component) {
+        return history.newer().stream()
+                .filter(known -> known.name().equals(component.name()))
+                .anyMatch(known -> known.recordName().equals(component.recordName())
+                        || (known.storedName().equals(component.storedName())
+                                && !protocol.schema().isCurrentVersion(known.storedName())));
+    }
+
+    private boolean hasValue(UnreadComponent component, JsonNode value) {
+        return !ReadabilityChecker.isEmptyValue(value) || history.boxed().contains(component);
+    }
+
+    /** Returns whether stored values may have components that this release lacks and that another one needs. */
     public boolean mayHaveUnknownComponents() {
         return isInProgress() || !history.newer().isEmpty();
     }
@@ -141,16 +152,22 @@ public final class RolloutGuard {
     public @Nullable EncodedValue keepUnknownComponents(TypeProtocol protocol, EncodedValue stored, EncodedValue next) {
         StoredPart source = protocol.parseState(stored);
         StoredPart target = protocol.parseState(next);
-        Predicate<UnreadComponent> isNewer = component -> isNewer(protocol, component);
+        BiPredicate<UnreadComponent, JsonNode> isRequired =
+                (component, value) -> hasValue(component, value) && isNewer(protocol, component);
         if (!stored.name().equals(next.name())) {
-            PreservedComponents.findUnknown(stored.name(), source, isNewer).ifPresent(PreservedComponents::refuse);
+            PreservedComponents.findUnknown(stored.name(), source, isRequired).ifPresent(PreservedComponents::refuse);
             return null;
         }
         ProcessType process = protocol.process();
         if (process != null) {
             process.alignStoredState(source.value(), target.value());
         }
-        return PreservedComponents.copy(stored.name(), source, target, isNewer.or(any -> isInProgress()), isNewer)
+        PreservedComponents.Rules rules = new PreservedComponents.Rules(
+                component -> isKnownNewer(protocol, component)
+                        || (isInProgress() && !protocol.schema().declaresDropOf(component)),
+                isRequired,
+                component -> isKnownNewer(protocol, component));
+        return PreservedComponents.copy(stored.name(), source, target, rules)
                 ? new EncodedValue(next.name(), WireCodec.encodeTree(target.value()))
                 : null;
     }
@@ -161,7 +178,7 @@ public final class RolloutGuard {
      */
     private boolean isNewer(TypeProtocol protocol, UnreadComponent component) {
         ComponentHistory known = history;
-        return known.isNewer(component)
+        return isKnownNewer(protocol, component)
                 || (isInProgress()
                         && protocol.schema().isCurrentVersion(component.storedName())
                         && !known.removed().contains(component)

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class SchemaComparison {
+    private static final Set<String> BOXED_NAMES = Set.of(
+            "Boolean", "Byte", "Short", "Integer", "Long", "Float", "Double", "BigInteger", "BigDecimal", "Optional");
     private static final String PLAN_REMEDY =
             "a plan has no versions, so keep the component, and add one of the new type";
     private static final String NEW_VERSION_REMEDY =
@@ -98,14 +100,12 @@ public final class SchemaComparison {
     }
 
     /**
-     * How the records in the reader's current events or state relate to the writer's.
+     * The components in the writer's events or state that the reader's records lack.
      *
-     * @param sameRecords the reader's names for the records that have the same components in both releases
-     *
+     * @param boxed those of them that can be null and also 0 or false
      */
-    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<String> sameRecords) {}
+    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<UnreadComponent> boxed) {}
 
-    /** Leaves out the legacy versions of the reader, whose upcasts decide what becomes of a value. */
     public static Overlap findOverlap(EntitySchema writer, EntitySchema reader) {
         SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
         comparison.collectRisks();
@@ -322,7 +322,7 @@ public final class SchemaComparison {
 
     private void compareComponents(
             Location location, String recordName, Map<String, SchemaType> written, Map<String, SchemaType> read) {
-        noteOverlap(recordName, written.keySet(), read.keySet());
+        noteOverlap(recordName, written, read.keySet());
         read.forEach((name, type) -> {
             SchemaType source = written.get(name);
             if (source == null) {
@@ -362,18 +362,16 @@ public final class SchemaComparison {
         });
     }
 
-    private void noteOverlap(String recordName, Set<String> written, Set<String> read) {
-        String name = storedName;
-        if (name == null || !reader.isCurrentVersion(name)) {
-            return;
-        }
-
-        if (written.equals(read)) {
-            overlap.sameRecords().add(recordName);
-        }
-        written.stream()
-                .filter(component -> !read.contains(component))
-                .forEach(component -> overlap.unread().add(new UnreadComponent(name, recordName, component)));
+    private void noteOverlap(String recordName, Map<String, SchemaType> written, Set<String> read) {
+        written.forEach((name, type) -> {
+            if (storedName != null && !read.contains(name)) {
+                UnreadComponent component = new UnreadComponent(storedName, recordName, name);
+                overlap.unread().add(component);
+                if (BOXED_NAMES.contains(type.name())) {
+                    overlap.boxed().add(component);
+                }
+            }
+        });
     }
 
     /** A component that a record has lost or gained. */

@@ -126,7 +126,8 @@ public final class SimulatedCluster implements AutoCloseable {
                 .all()
                 .forEach(type -> node.protocols()
                         .rollout(type.name())
-                        .setComponentHistory(contract.componentHistory(type.schema())));
+                        .setComponentHistory(contract.componentHistory(
+                                type.schema(), node.protocols().all())));
         memberNames.put(lastUid, node.name());
         return node;
     }

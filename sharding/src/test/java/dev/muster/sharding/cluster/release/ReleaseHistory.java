@@ -87,9 +87,7 @@ final class ReleaseHistory implements AutoCloseable {
                 default -> successorOf(settled.index);
             };
             // A release that lacks a component and has never run here is not a rollback. It removes the component.
-            if (index == GIVING_UP
-                    ? releases.get(1).hasSettled
-                    : index >= settled.index || releases.get(index).hasSettled) {
+            if (index == GIVING_UP ? settled.index <= 2 : index >= settled.index || releases.get(index).hasSettled) {
                 deploy(releases.get(index), random.nextInt(3) > 0);
             }
         }
@@ -131,7 +129,7 @@ final class ReleaseHistory implements AutoCloseable {
                 .isPresent();
         newestServed = next.index == GIVING_UP ? newestServed : Math.max(newestServed, next.index);
         // A removed component is kept during the rollout where it has a certain place.
-        if (!next.type.type().name().matches("Wallet|Payout") || next.edition().storesCents()) {
+        if (!next.type.type().name().matches("Wallet|Payout") || next.edition().declaresDrop()) {
             givenUp.addAll(next.edition().removed());
         }
         searchedRisks = risks;
@@ -211,8 +209,11 @@ final class ReleaseHistory implements AutoCloseable {
                 .isEmpty()) {
             trace.append(" refused");
             boolean awaitsRollout = edition.storesCents()
-                    && !running.equals(settled)
-                    && !settled.edition().storesCents();
+                    && (!settled.edition().storesCents()
+                            || otherMembers.stream()
+                                    .anyMatch(other -> !releases.get(Integer.parseInt(other))
+                                            .edition()
+                                            .storesCents()));
             boolean changesNewerElement = type.type().name().equals("Cart") && !isRemoval && hasNewerValue(sums, key);
             boolean convertsNewerValue = type.type().name().equals("Wallet")
                     && edition.storesCents()

@@ -7,8 +7,12 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.cluster.release.ReleaseContract;
+import dev.muster.sharding.foundation.schema.DataRisk;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -103,6 +107,102 @@ class PreservedComponentsTest {
                 .isInstanceOf(ReleaseMismatchException.class);
         assertThat(itemsAfter(List.of(counted("tea", 3), counted("tea", 3)), "tea"))
                 .containsExactly(counted("tea", 3));
+    }
+
+    @Wire("Lot")
+    static final class FirstLot extends DurableEntity<FirstLot, FirstLot.State> {
+        sealed interface Bid {}
+
+        record Open(String bidder) implements Bid {}
+
+        record Paid(String bidder) implements Bid {}
+
+        record State(Bid highest, List<Bid> earlier, Map<String, Bid> bySeat) {}
+
+        FirstLot() {
+            super(new State(null, List.of(), Map.of()));
+        }
+    }
+
+    @Wire("Lot")
+    static final class SecondLot extends DurableEntity<SecondLot, SecondLot.State> {
+        sealed interface Bid {}
+
+        record Open(String bidder, Boolean isInsured) implements Bid {}
+
+        record Paid(String bidder, Boolean isInsured) implements Bid {}
+
+        record State(Bid highest, List<Bid> earlier, Map<String, Bid> bySeat) {}
+
+        SecondLot() {
+            super(new State(null, List.of(), Map.of()));
+        }
+    }
+
+    private static final SecondLot.Bid ANN = new SecondLot.Open("ann", false);
+    private static final FirstLot.Bid OLD_ANN = new FirstLot.Open("ann");
+    private static final FirstLot.Bid BOB = new FirstLot.Open("bob");
+
+    @Test
+    void a_value_follows_its_record_to_another_variant_or_to_another_place() {
+        SecondLot.State stored = new SecondLot.State(ANN, List.of(), Map.of());
+
+        assertThat(afterRollback(stored, new FirstLot.State(new FirstLot.Paid("ann"), List.of(), Map.of()))
+                        .highest())
+                .isEqualTo(new SecondLot.Paid("ann", false));
+        assertThat(afterRollback(stored, new FirstLot.State(null, List.of(OLD_ANN), Map.of()))
+                        .earlier())
+                .containsExactly(ANN);
+    }
+
+    @Test
+    void a_map_entry_can_be_exchanged_for_a_different_one() {
+        SecondLot.State stored = new SecondLot.State(null, List.of(), Map.of("A1", ANN));
+
+        assertThat(afterRollback(stored, new FirstLot.State(null, List.of(), Map.of("B2", BOB)))
+                        .bySeat())
+                .isEqualTo(Map.of("B2", new SecondLot.Open("bob", null)));
+    }
+
+    @Test
+    void rejects_a_write_that_leaves_it_open_whose_value_it_is() {
+        Map<SecondLot.State, FirstLot.State> writes = Map.of(
+                new SecondLot.State(ANN, List.of(), Map.of()), new FirstLot.State(BOB, List.of(OLD_ANN), Map.of()),
+                new SecondLot.State(null, List.of(ANN), Map.of()),
+                        new FirstLot.State(null, List.of(new FirstLot.Paid("ann")), Map.of()),
+                new SecondLot.State(null, List.of(), Map.of("A1", ANN)),
+                        new FirstLot.State(null, List.of(), Map.of("B2", OLD_ANN)));
+
+        writes.forEach((stored, next) -> assertThatThrownBy(() -> afterRollback(stored, next), "%s", next)
+                .isInstanceOf(ReleaseMismatchException.class));
+    }
+
+    @Test
+    void a_release_that_has_not_served_before_removes_the_component_that_was_added_last() {
+        TypeProtocol first = TestProtocols.of(EntityType.of(FirstLot.class, FirstLot::new));
+        TypeProtocol second = TestProtocols.of(EntityType.of(SecondLot.class, SecondLot::new));
+        ReleaseContract contract =
+                ReleaseContract.EMPTY.settleTo(List.of(first)).settleTo(List.of(second));
+
+        assertThat(contract.componentHistory(first.schema(), List.of(first)).newer())
+                .hasSize(2);
+        assertThat(contract.componentHistory(first.schema(), List.of(first, FIRST))
+                        .newer())
+                .isEmpty();
+        assertThat(contract.findRisks(List.of(first, FIRST))).noneMatch(risk -> risk.kind() == DataRisk.Kind.AVOIDABLE);
+    }
+
+    private static SecondLot.State afterRollback(SecondLot.State stored, FirstLot.State next) {
+        TypeProtocol first = TestProtocols.of(EntityType.of(FirstLot.class, FirstLot::new));
+        TypeProtocol second = TestProtocols.of(EntityType.of(SecondLot.class, SecondLot::new));
+        RolloutGuard guard = new RolloutGuard();
+        guard.setComponentHistory(ReleaseContract.EMPTY
+                .settleTo(List.of(first))
+                .settleTo(List.of(second))
+                .componentHistory(first.schema(), List.of(first)));
+        EncodedValue encoded = first.encodeState(next);
+        return (SecondLot.State) second.decodeState(Objects.requireNonNullElse(
+                guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded));
     }
 
     private static CountedItem counted(String name, int count) {

@@ -1,0 +1,136 @@
+package dev.muster.runtime.startup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** Tests the old release after a rollback, together with group commit and signals. */
+@SuppressWarnings("SameNameButDifferent") // Each release has its own records of the same names.
+class RolledBackReleaseTest {
+    static final class Old {
+        record Booking(String guest) {}
+
+        record Seats(Map<String, Booking> byName) {}
+
+        record Plan(List<Booking> bookings) {}
+
+        static final class Show extends DurableEntity<Show, Seats> {
+            /** An empty guest releases the seat. */
+            record Book(String seat, String guest) implements Request<Show, Void> {}
+
+            Show() {
+                super(new Seats(Map.of()));
+                on(Book.class, book -> {
+                    Map<String, Booking> next = new HashMap<>(state().byName());
+                    next.compute(
+                            book.seat(), (seat, before) -> book.guest().isEmpty() ? null : new Booking(book.guest()));
+                    return save(new Seats(next)).thenDone();
+                });
+            }
+        }
+
+        static final class Trip extends Workflow<Trip, Plan> {
+            record Rebook() implements Request<Trip, Void> {}
+
+            Trip() {
+                waitFor("rebook", Rebook.class).keep((plan, rebook) -> new Plan(List.of(new Booking("bob"))));
+            }
+        }
+
+        static Node.Builder node() {
+            return Node.named("shop")
+                    .entity(Show.class, Show::new, EntitySettings.defaults().withGroupCommit())
+                    .entity(Trip.class, Trip::new);
+        }
+    }
+
+    static final class New {
+        record Booking(String guest, String card) {}
+
+        record Seats(Map<String, Booking> byName) {}
+
+        record Plan(List<Booking> bookings) {}
+
+        static final class Show extends DurableEntity<Show, Seats> {
+            record Book(String seat, String guest) implements Request<Show, Void> {}
+
+            Show() {
+                super(new Seats(Map.of()));
+                on(
+                        Book.class,
+                        book -> save(new Seats(Map.of(book.seat(), new Booking(book.guest(), "visa"))))
+                                .thenDone());
+            }
+        }
+
+        static final class Trip extends Workflow<Trip, Plan> {
+            record Rebook() implements Request<Trip, Void> {}
+
+            Trip() {
+                waitFor("rebook", Rebook.class)
+                        .keep((plan, rebook) -> new Plan(List.of(
+                                new Booking("bob", plan.bookings().get(0).card()))));
+            }
+        }
+
+        static Node.Builder node() {
+            return Node.named("shop").entity(Show.class, Show::new).entity(Trip.class, Trip::new);
+        }
+    }
+
+    @Test
+    void a_value_that_one_request_of_a_group_deletes_does_not_return_with_the_next() {
+        ApplicationKit.explore(20, Old::node, app -> {
+            app.switchTo(New.node());
+            app.entity(New.Show.class, "s").await(new New.Show.Book("A1", "ann"));
+            app.switchTo(Old.node());
+            EntityRef<Old.Show> show = app.entity(Old.Show.class, "s");
+
+            List<CompletionStage<Void>> replies = List.of(
+                    show.ask(new Old.Show.Book("B1", "cat")),
+                    show.ask(new Old.Show.Book("A1", "")),
+                    show.ask(new Old.Show.Book("A1", "bob")));
+            replies.forEach(app::await);
+
+            app.switchTo(New.node());
+            assertThat(((New.Seats) app.state(New.Show.class, "s")).byName())
+                    .containsEntry("A1", new New.Booking("bob", null));
+        });
+    }
+
+    @Test
+    void a_signal_that_would_lose_a_value_makes_the_workflow_stuck_until_the_release_returns() {
+        try (ApplicationKit app = ApplicationKit.of(Old.node(), 1)) {
+            app.switchTo(New.node());
+            app.entity(New.Trip.class, "t")
+                    .await(New.Trip.start(new New.Plan(List.of(new New.Booking("ann", "visa")))));
+            app.switchTo(Old.node());
+
+            app.await(app.entity(Old.Trip.class, "t").ask(new Old.Trip.Rebook(), Duration.ofMinutes(1)));
+
+            WorkflowStatus status = app.entity(Old.Trip.class, "t").await(Old.Trip.status());
+            assertThat(status.phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
+            assertThat(status.reason()).contains("deploy that release again");
+            app.switchTo(New.node());
+            app.advance(Duration.ofHours(1));
+            assertThat(app.entity(New.Trip.class, "t")
+                            .await(New.Trip.awaitResult())
+                            .plan()
+                            .bookings())
+                    .containsExactly(new New.Booking("bob", "visa"));
+        }
+    }
+}
