@@ -10,6 +10,7 @@ import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.harness.WorkDirectory;
 import dev.muster.persistence.cassandra.CassandraKeyspaceStore;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.Node;
