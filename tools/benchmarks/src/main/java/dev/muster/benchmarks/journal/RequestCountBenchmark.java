@@ -52,7 +52,7 @@ public final class RequestCountBenchmark {
                     request instanceof BatchStatement batch ? batch.iterator().next() : request;
             if (first instanceof BoundStatement bound
                     && bound.getPreparedStatement().getVariableDefinitions().contains("persistence_id")
-                    && String.valueOf(bound.getString("persistence_id")).contains("Meter|")) {
+                    && String.valueOf(bound.getString("persistence_id")).startsWith("Meter")) {
                 REQUESTS.incrementAndGet();
             }
         }
@@ -84,7 +84,7 @@ public final class RequestCountBenchmark {
     }
 
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
-        int events = options.intValue("events", new Defaults("15000", "500"), 1_000_000);
+        int events = options.intValue("events", new Defaults("15500", "500"), 1_000_000);
         Path directory = Files.createTempDirectory("muster-bench");
         try (CassandraServer server = CassandraServer.start(directory, 0)) {
             for (int length : List.of(events, 10 * events)) {
