@@ -311,21 +311,10 @@ abstract class RingFaults {
         assertThat(stored.events()).as("stored events").containsExactlyInAnyOrderElementsOf(expected);
         assertThat(stored.balances()).as("balances computed from the store").isEqualTo(balances);
         assertThat(byAccount(ConsumedEvents.distinct())).as("consumed events").isEqualTo(byAccount(stored.events()));
+        Map<String, Account.Balance> used = new TreeMap<>(balances);
+        used.values().removeIf(balance -> balance.legs() == 0);
         cluster.await(
-                "the view has every balance",
-                Cluster.PATIENCE,
-                () -> balances.entrySet().stream()
-                        .filter(account -> account.getValue().legs() > 0)
-                        .allMatch(account -> {
-                            String id = account.getKey();
-                            return account.getValue()
-                                    .equals(auditor.call(node -> node.view(BALANCES)
-                                            .get(id)
-                                            .toCompletableFuture()
-                                            .join()
-                                            .map(row -> new Account.Balance(row.cents(), row.legs()))
-                                            .orElse(null)));
-                        }));
+                "the view has every balance", Cluster.PATIENCE, () -> used.equals(auditor.call(RingFaults::readView)));
         try (CqlSession session = OnCassandra.connect()) {
             SimpleStatement scan = SimpleStatement.newInstance("SELECT persistence_id, payload FROM muster.event")
                     .setConsistencyLevel(ConsistencyLevel.QUORUM)
@@ -398,5 +387,18 @@ abstract class RingFaults {
 
     private static Map<String, List<String>> byAccount(List<String> events) {
         return events.stream().collect(Collectors.groupingBy(event -> event.substring(0, event.indexOf(' '))));
+    }
+
+    private static Map<String, Account.Balance> readView(Node node) {
+        Map<String, Account.Balance> rows = new TreeMap<>();
+        node.view(BALANCES)
+                .page(100)
+                .toCompletableFuture()
+                .join()
+                .rows()
+                .forEach(row -> rows.put(
+                        row.value().account(),
+                        new Account.Balance(row.value().cents(), row.value().legs())));
+        return rows;
     }
 }
