@@ -6,12 +6,15 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
 import javax.management.MBeanOperationInfo;
 import javax.management.MBeanParameterInfo;
 import javax.management.MBeanServerConnection;
+import javax.management.Notification;
 import javax.management.ObjectName;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
@@ -22,6 +25,13 @@ import org.jspecify.annotations.Nullable;
 public final class Nodetool {
     private static final String STORAGE = "org.apache.cassandra.db:type=StorageService";
     private static final String[] ALL_TABLES = {};
+
+    private static final int REPAIR_SILENCE_MINUTES = 3;
+
+    /** The ordinals of the server's progress events. */
+    private static final Integer REPAIR_FAILED = 2;
+
+    private static final Integer REPAIR_SUCCEEDED = 4;
 
     private final long pid;
 
@@ -63,23 +73,35 @@ public final class Nodetool {
 
     /** Runs a full repair of the keyspace. */
     public void repair(String keyspace) throws InterruptedException {
-        Object command =
-                Objects.requireNonNull(invoke(STORAGE, "repairAsync", keyspace, Map.of("incremental", "false")));
-        while (true) {
-            Object status = invoke(STORAGE, "getParentRepairStatus", command);
-            if (status instanceof List<?> lines && !lines.get(0).equals("IN_PROGRESS")) {
-                if (!lines.get(0).equals("COMPLETED")) {
-                    throw new IllegalStateException("The repair failed: " + lines);
+        BlockingQueue<Notification> progress = new LinkedBlockingQueue<>();
+        try (JMXConnector connector = connect()) {
+            connector
+                    .getMBeanServerConnection()
+                    .addNotificationListener(
+                            new ObjectName(STORAGE), (notification, unused) -> progress.add(notification), null, null);
+            Object command = invoke(STORAGE, "repairAsync", keyspace, Map.of("incremental", "false"));
+            while (true) {
+                Notification next = progress.poll(REPAIR_SILENCE_MINUTES, TimeUnit.MINUTES);
+                Object type = next != null
+                                && next.getSource().equals("repair:" + command)
+                                && next.getUserData() instanceof Map<?, ?> data
+                        ? data.get("type")
+                        : null;
+                if (next == null || REPAIR_FAILED.equals(type)) {
+                    throw new IllegalStateException(
+                            "The repair failed: " + (next == null ? "no progress" : next.getMessage()));
+                } else if (REPAIR_SUCCEEDED.equals(type)) {
+                    return;
                 }
-                return;
             }
-            Thread.sleep(250);
+        } catch (IOException | JMException | AttachNotSupportedException failed) {
+            throw new IllegalStateException("Failed to repair " + keyspace, failed);
         }
     }
 
     /** Finds the operation by its name and the number of its parameters. */
     private @Nullable Object invoke(String bean, String operation, Object... arguments) {
-        try (JMXConnector connector = JMXConnectorFactory.connect(new JMXServiceURL(startAgent()))) {
+        try (JMXConnector connector = connect()) {
             MBeanServerConnection server = connector.getMBeanServerConnection();
             ObjectName name = new ObjectName(bean);
             MBeanOperationInfo found = Arrays.stream(server.getMBeanInfo(name).getOperations())
@@ -98,10 +120,10 @@ public final class Nodetool {
         }
     }
 
-    private String startAgent() throws IOException, AttachNotSupportedException {
+    private JMXConnector connect() throws IOException, AttachNotSupportedException {
         VirtualMachine server = VirtualMachine.attach(Long.toString(pid));
         try {
-            return server.startLocalManagementAgent();
+            return JMXConnectorFactory.connect(new JMXServiceURL(server.startLocalManagementAgent()));
         } finally {
             server.detach();
         }
