@@ -232,18 +232,15 @@ abstract class RingFaults {
     /** Failures are collected instead of thrown, so that the audit still runs. */
     private void requireSuccess(Cluster cluster, Payments payments, String phase, int count) {
         String receipt = "r" + payments.sent();
-        cluster.node("n1")
-                .call(
-                        node -> {
-                            EntityRef<Receipt> entity = node.entity(Receipt.class, receipt);
-                            entity.ask(new Receipt.Print(), Cluster.PATIENCE)
-                                    .toCompletableFuture()
-                                    .join();
-                            return entity.ask(new Receipt.Shred(), Cluster.PATIENCE)
-                                    .toCompletableFuture()
-                                    .join();
-                        },
-                        Cluster.PATIENCE);
+        cluster.await(
+                "a receipt is printed and erased",
+                Cluster.PATIENCE,
+                () -> cluster.node("n1").call(node -> {
+                    EntityRef<Receipt> entity = node.entity(Receipt.class, receipt);
+                    entity.await(new Receipt.Print());
+                    entity.await(new Receipt.Shred());
+                    return true;
+                }));
         int target = payments.sent() + count;
         cluster.await(count + " more payments are sent", Cluster.PATIENCE, () -> payments.sent() >= target);
         endPhase(cluster, payments, phase).stream()
