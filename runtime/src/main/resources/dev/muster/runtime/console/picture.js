@@ -87,7 +87,7 @@ class ClusterPicture {
     for (const [side, left, right] of areas) {
       const rim = side.filter((node) => !node.isCenter);
       const [radiusX, radiusY] = [Math.min(170, (right - left) / 2 - margin), HEIGHT / 2 - margin];
-      const radius = Math.min(nodes.length > 12 ? 12 : 21, (Math.PI * Math.min(radiusX, radiusY)) / rim.length);
+      const radius = Math.min(nodes.length > 12 ? 12 : 21, (0.85 * Math.PI * Math.min(radiusX, radiusY)) / rim.length);
       const shiftY = rim.length === 3 ? radiusY / 5 : -4;
       for (const node of side) {
         const reach = node.isCenter || side.length === 1 ? 0 : 1;

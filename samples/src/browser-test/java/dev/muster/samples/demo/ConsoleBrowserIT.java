@@ -212,7 +212,10 @@ class ConsoleBrowserIT {
         assertThat(page.locator("#presence-panel")).isVisible();
         assertThat(page.locator("#tabs :visible[role=tab]")).hasText(new String[] {"Cluster", "Entities", "Live"});
         assertThat(page.locator("#ring-type option")).hasText(new String[] {"Counter"});
-        assertThat(proxy.asked()).noneMatch(target -> target.contains("picture?"));
+        // The first tab was open until the panel of this one appeared.
+        int askedBefore = proxy.asked().size();
+        page.waitForCondition(() -> proxy.asked().size() > askedBefore + 10);
+        assertThat(proxy.asked().stream().skip(askedBefore + 3)).noneMatch(target -> target.contains("picture?"));
     }
 
     @Test
