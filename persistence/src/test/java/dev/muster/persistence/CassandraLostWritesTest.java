@@ -9,8 +9,11 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.EnvelopeStubSerializer.Entry;
 import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
+import dev.muster.persistence.store.BookkeepingEntries;
 import java.util.List;
+import java.util.UUID;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -112,6 +115,41 @@ class CassandraLostWritesTest extends LostWritesContract {
         assertThatThrownBy(() -> writer.write(6, List.of(Entry.EVENT))).hasMessageContaining("events 4 to 5");
 
         assertThat(StoreHealth.of(restarted).faults()).hasSize(1);
+    }
+
+    @Test
+    void an_entity_does_not_recover_from_a_snapshot_that_is_ahead_of_the_journal() {
+        writerOf(node(""), 5);
+        cql.execute(
+                "INSERT INTO losses.snapshot (persistence_id, sequence_nr, serializer_id) VALUES (?, 5, ?)",
+                id,
+                BookkeepingEntries.SERIALIZER_ID);
+        rollEventsBackTo(3);
+
+        assertThatThrownBy(() -> replay(node(""), 6)).hasMessageContaining("events 4 to 5");
+        assertThat(replay(node("muster.accepted-losses = [\"" + id + "@5\"]"), 6))
+                .isEmpty();
+    }
+
+    @Test
+    void a_reader_gets_a_gap_for_lost_events() {
+        ActorSystem node = node("");
+        String type = "Type" + UUID.randomUUID();
+        JournalClient writer = JournalClient.recovered(node, type + "|a");
+        writer.write(1, List.of("lost", "lost"));
+        writer.write(3, List.of("kept"));
+        cql.execute(
+                "DELETE FROM losses.event USING TIMESTAMP " + Long.MAX_VALUE / 2 + PARTITION + " AND sequence_nr <= 2",
+                type + "|a");
+
+        assertThat(EventLog.of(node)
+                        .events(type, Slices.ALL, EventOffset.START)
+                        .take(2)
+                        .runWith(Sink.seq(), node)
+                        .toCompletableFuture()
+                        .join())
+                .extracting(event -> event.sequenceNr() + (event.isGap() ? " gap" : ""))
+                .containsExactly("2 gap", "3");
     }
 
     @Test

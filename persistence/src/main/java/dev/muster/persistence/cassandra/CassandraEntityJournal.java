@@ -13,7 +13,9 @@ import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexWriter;
 import dev.muster.persistence.cassandra.index.WriteClock;
 import dev.muster.persistence.plugin.LostWriteRegistry;
+import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
+import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
@@ -33,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 final class CassandraEntityJournal implements EntityJournal {
     private static final String SELECT_SNAPSHOT =
             "SELECT sequence_nr FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr >= ? LIMIT 1";
+
+    private static final String SELECT_SERIALIZER =
+            "SELECT serializer_id FROM ${keyspace}.snapshot WHERE persistence_id IN ? AND sequence_nr = ?";
 
     private final Services services;
     private final String persistenceId;
@@ -86,6 +91,7 @@ final class CassandraEntityJournal implements EntityJournal {
                 .requireNotRestored()
                 .thenCompose(intact -> getOrOpenLog())
                 .thenCompose(log -> log.acquireFence(fromSequenceNr)
+                        .thenCompose(highest -> requireEventsOfSnapshot(log, highest, fromSequenceNr - 1))
                         .thenCompose(highest -> isIndexed()
                                 ? reindexLastWriteOrFail(log).thenApply(indexed -> highest)
                                 : completedFuture(highest)));
@@ -120,6 +126,26 @@ final class CassandraEntityJournal implements EntityJournal {
                         ? services.erasures()
                                 .deleteToGenerationEnd(log, sequenceNr, attempt -> announceErasure(log, attempt))
                         : log.deleteUpToOrFail(sequenceNr));
+    }
+
+    /**
+     * Fails if an entity recovers from a snapshot of events that the journal has lost. A plain actor may import one.
+     */
+    private CompletableFuture<Long> requireEventsOfSnapshot(FencedLog log, long highest, long snapshotNr) {
+        if (snapshotNr <= highest || !log.isEveryWriteFenced() || !EventIndex.isIndexed(persistenceId)) {
+            return completedFuture(highest);
+        }
+        return services.session()
+                .queryAllRows(SELECT_SERIALIZER, JournalGenerations.snapshotIdsOf(persistenceId), snapshotNr)
+                .thenApply(snapshots -> {
+                    LostWritesException loss =
+                            LostWritesException.ofMissingSequenceNumbers(persistenceId, highest + 1, snapshotNr);
+                    if (snapshots.stream().anyMatch(row -> row.getInt(0) == BookkeepingEntries.SERIALIZER_ID)
+                            && !services.lostWrites().reportAndCheckIfAccepted(loss)) {
+                        throw loss;
+                    }
+                    return highest;
+                });
     }
 
     private CompletableFuture<?> announceErasure(FencedLog log, ErasureAttempt attempt) {

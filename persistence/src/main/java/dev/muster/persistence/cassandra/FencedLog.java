@@ -471,10 +471,9 @@ final class FencedLog {
 
     /** Looks for the partitions that can follow one: the next, and that of the next generation. */
     private CompletableFuture<Tail> findPartitionAfterLost(long partitionNr) {
-        long nextGeneration =
-                (partitionNr * eventsPerPartition / generationSpan + 1) * generationSpan / eventsPerPartition;
-        return partitions.readFirstPresent(
-                persistenceId, List.of(partitionNr + 1, Math.max(partitionNr + 1, nextGeneration)));
+        long lastOwnNr = (partitionNr + 1) * eventsPerPartition - 1;
+        long nextGeneration = (lastOwnNr / generationSpan + 1) * generationSpan / eventsPerPartition;
+        return partitions.readFirstPresent(persistenceId, List.of(partitionNr + 1, nextGeneration));
     }
 
     private CompletableFuture<Tail> acquireFenceInNextPartition(Head full) {

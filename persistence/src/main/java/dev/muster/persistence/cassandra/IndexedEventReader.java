@@ -47,6 +47,14 @@ final class IndexedEventReader {
 
     private record ErasedRange(long from, long end) {}
 
+    /** What is known about a write before its events are read. */
+    private enum Certainty {
+        MAY_BE_PENDING,
+        DECIDED,
+        /** Some write has used its first number, so a missing event is lost. */
+        USED
+    }
+
     /**
      * What one read has found of an index entry.
      *
@@ -77,7 +85,7 @@ final class IndexedEventReader {
 
     /**
      * Returns the erasure that an index entry refers to, or its events up to the one that reaches a number of bytes.
-     * Deleted events are replaced by one gap marker, and the list is empty if the write never succeeded.
+     * Deleted or lost events are replaced by one gap marker, and the list is empty if the write never succeeded.
      *
      * @param includesErasures whether erased events are replaced by their erasure instead of a gap
      */
@@ -90,7 +98,13 @@ final class IndexedEventReader {
                     .thenApply(isApplied -> Part.last(
                             isApplied ? List.of(toErasure(store, entry, entry.firstSequenceNr())) : List.of()));
         }
-        return read(store, entry, log, includesErasures, maxBytes, entry.isAnnouncement());
+        return read(
+                store,
+                entry,
+                log,
+                includesErasures,
+                maxBytes,
+                entry.isAnnouncement() ? Certainty.MAY_BE_PENDING : Certainty.DECIDED);
     }
 
     private CompletableFuture<Part> read(
@@ -99,7 +113,7 @@ final class IndexedEventReader {
             FencedLog log,
             boolean includesErasures,
             long maxBytes,
-            boolean mayBePending) {
+            Certainty certainty) {
         List<PersistentRepr> found = new ArrayList<>();
         CassandraReplay replay =
                 new CassandraReplay(session, serialization, entry.persistenceId(), Long.MAX_VALUE, found::add);
@@ -116,9 +130,23 @@ final class IndexedEventReader {
                     }
                     return log.findLastPartition(entry.firstSequenceNr()).thenCompose(tail -> {
                         long deletedTo = tail.head().deletedTo();
-                        if (mayBePending && deletedTo < entry.firstSequenceNr()) {
+                        boolean isUsed = tail.highestSequenceNr() >= entry.firstSequenceNr();
+                        if (deletedTo < entry.firstSequenceNr() && certainty == Certainty.USED) {
+                            long lostTo = found.isEmpty()
+                                    ? tail.highestSequenceNr()
+                                    : found.get(0).sequenceNr() - 1;
+                            return dropGapIfDuplicate(entry, toEntityEvents(store, entry, found, lostTo))
+                                    .thenApply(toPart);
+                        } else if (deletedTo < entry.firstSequenceNr()
+                                && (isUsed || certainty == Certainty.MAY_BE_PENDING)) {
                             return awaitAnnouncedWrite(entry, log, tail, new WriterWait(clock, entry.second()))
-                                    .thenCompose(decided -> read(store, entry, log, includesErasures, maxBytes, false));
+                                    .thenCompose(decided -> read(
+                                            store,
+                                            entry,
+                                            log,
+                                            includesErasures,
+                                            maxBytes,
+                                            isUsed ? Certainty.USED : Certainty.DECIDED));
                         }
                         boolean isGenerationEndDeleted = deletedTo / Erasure.GENERATION_SPAN
                                 > (entry.firstSequenceNr() - 1) / Erasure.GENERATION_SPAN;

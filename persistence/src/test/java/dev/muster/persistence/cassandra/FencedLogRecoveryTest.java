@@ -63,16 +63,19 @@ class FencedLogRecoveryTest {
         }
     }
 
-    @Test
-    void a_lost_partition_of_an_erased_generation_does_not_hide_the_next() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void a_lost_partition_of_an_erased_generation_does_not_hide_the_next(int lostGeneration) {
         FencedLog owner = recover(FencingMode.EVERY_WRITE);
         write(owner, 3);
-        run(owner.deleteUpToOrFail(Erasure.GENERATION_SPAN)).join();
-        run(owner.writeOrFail(List.of(event(Erasure.GENERATION_SPAN + 1)))).join();
-        partitions.lose(0);
+        for (long end : List.of(Erasure.GENERATION_SPAN, 2 * Erasure.GENERATION_SPAN)) {
+            run(owner.deleteUpToOrFail(end)).join();
+            run(owner.writeOrFail(List.of(event(end + 1)))).join();
+        }
+        partitions.lose(lostGeneration * Erasure.GENERATION_SPAN / PARTITION_EVENTS);
 
         assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
-                .isEqualTo(Erasure.GENERATION_SPAN + 1);
+                .isEqualTo(2 * Erasure.GENERATION_SPAN + 1);
     }
 
     private FencedLog recover(FencingMode fencingMode) {

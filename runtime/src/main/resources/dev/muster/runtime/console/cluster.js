@@ -65,7 +65,7 @@ function showPicture({ membership, ring: allocation }) {
       lease: member.self ? lease : 0,
     };
   });
-  picture.show(nodes.sort((a, b) => a.label - b.label), linksOf(membership), "unreachable from here");
+  picture.show(nodes.sort((a, b) => a.label - b.label), linksOf(membership), "no reply");
   picture.showProbes(membership);
   showTrends(members.filter((member) => member.link), threshold, leaseMillis !== null);
   if (allocation) {

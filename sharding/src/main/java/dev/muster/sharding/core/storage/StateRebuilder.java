@@ -106,6 +106,7 @@ public final class StateRebuilder {
             rebuilder = new StateRebuilder(type, plan, behaviorFactory);
             rebuilder.catchUp(eventSource);
         }
+        rebuilder.handleGapUpTo(rebuilder.plan.unusedSnapshotsUpTo()); // The journal may have lost its end.
         return rebuilder;
     }
 

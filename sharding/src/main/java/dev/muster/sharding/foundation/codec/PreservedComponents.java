@@ -209,7 +209,9 @@ final class PreservedComponents {
         departures.forEach(departure -> requireDeleted(departure, arrivals));
     }
 
-    /** A changed record may instead have moved to, or come from, a place where an equal one has appeared or disappeared. */
+    /**
+     * A changed record may instead have moved to, or come from, a place where an equal one has appeared or disappeared.
+     */
     private void continueChanged(List<Placed> departures, List<Placed> arrivals) {
         Map<String, Deque<StoredPart>> before = groupByContent(Stream.concat(
                         departures.stream().map(Placed::part), changed.stream().map(Step::stored))
@@ -233,7 +235,9 @@ final class PreservedComponents {
         }
     }
 
-    /** A record may live on as a new one that could hold its value, unless that only has another key in the same map. */
+    /**
+     * A record may live on as a new one that could hold its value, unless that only has another key in the same map.
+     */
     private void requireDeleted(Placed departure, List<Placed> arrivals) {
         for (UnreadComponent component : unknownIn(storedName, departure.part(), rules.isRequired())) {
             for (Placed arrival : arrivals) {
