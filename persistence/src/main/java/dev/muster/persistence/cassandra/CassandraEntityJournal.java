@@ -91,7 +91,7 @@ final class CassandraEntityJournal implements EntityJournal {
                 .requireNotRestored()
                 .thenCompose(intact -> getOrOpenLog())
                 .thenCompose(log -> log.acquireFence(fromSequenceNr)
-                        .thenCompose(highest -> requireEventsOfSnapshot(log, highest, fromSequenceNr - 1))
+                        .thenCompose(highest -> requireEventsOfSnapshot(log, highest, fromSequenceNr))
                         .thenCompose(highest -> isIndexed()
                                 ? reindexLastWriteOrFail(log).thenApply(indexed -> highest)
                                 : completedFuture(highest)));
@@ -129,7 +129,8 @@ final class CassandraEntityJournal implements EntityJournal {
     }
 
     /**
-     * Fails if an entity recovers from a snapshot of events that the journal has lost. A plain actor may import one.
+     * Fails if an entity recovers from a snapshot of events that the journal has lost. Pekko passes the number of that
+     * snapshot as the start. A plain actor may have imported one.
      */
     private CompletableFuture<Long> requireEventsOfSnapshot(FencedLog log, long highest, long snapshotNr) {
         if (snapshotNr <= highest || !log.isEveryWriteFenced() || !EventIndex.isIndexed(persistenceId)) {

@@ -351,7 +351,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         return true;
     }
 
-    static String unwritableResultReason(SagaProgress progress) {
+    private static String unwritableResultReason(SagaProgress progress) {
         return "the result of [" + progress.step()
                 + "] has not been written in several attempts; either the store fails the write, or another release that"
                 + " is still running cannot read the new plan, or the new plan would lose a value of a newer release."

@@ -347,7 +347,7 @@ final class Transition<P> {
         SignalCase<P> signalCase = Objects.requireNonNull(main.definition()).findSignalCase(signal);
         String failure = signalCase == null
                 ? "the step no longer waits for the signal that was stored for it"
-                : keepSignal(signal);
+                : keep(main, signal).failure();
         if (signalCase != null && failure == null) {
             main.saga()
                     .onStepSucceeded(
@@ -362,20 +362,6 @@ final class Transition<P> {
         }
         main.saga().onUserCodeFailed(Objects.requireNonNull(failure));
         return false;
-    }
-
-    /**
-     * Returns why the signal cannot be kept, or null. A write that keeps failing must not leave the workflow unlisted.
-     */
-    private @Nullable String keepSignal(Object signal) {
-        String key = main.idempotencyKey() + "/signal";
-        StepResults.Result attempts = context.stepResults().addIfAbsent(key, StepResults.Result.success(null));
-        context.runAfterCommit(() -> context.stepResults().remove(key));
-        if (attempts.isUnwritable()) {
-            return StepInputs.unwritableResultReason(main.progress());
-        }
-        attempts.beginWrite();
-        return keep(main, signal).failure();
     }
 
     /** Returns the reminder name of the first stored signal that a step could use, or null if there is none. */

@@ -131,6 +131,17 @@ public record ReleaseContract(
                     : new TypeContract(currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, all);
         }
 
+        /** Forgets the place of a release that reads newer components again, so that it becomes the latest. */
+        TypeContract withoutReturned(String checksum, Set<String> stillNewer) {
+            List<String> others = releases.stream()
+                    .filter(release -> !release.startsWith(checksum + ":"))
+                    .toList();
+            return stillNewer.containsAll(newerComponents)
+                    ? this
+                    : new TypeContract(
+                            currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, others);
+        }
+
         /** Returns whether a release of the application has served before the latest one with the current schema. */
         boolean isRollbackTo(String checksum) {
             int index = indexOf(checksum + ":.*");
@@ -469,7 +480,9 @@ public record ReleaseContract(
                     protocol.name(),
                     (name, typeContract) -> (typeContract == null
                                     ? new TypeContract(lines)
-                                    : typeContract.settleTo(lines, newer))
+                                    : typeContract
+                                            .withoutReturned(releaseChecksum(protocols), newer)
+                                            .settleTo(lines, newer))
                             .withRelease(releaseChecksum(protocols)));
         }
         joinedReleases

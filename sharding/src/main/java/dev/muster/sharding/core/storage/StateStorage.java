@@ -10,6 +10,7 @@ import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -119,6 +120,15 @@ final class StateStorage implements EntityStorage {
             if (!hasLoggedRefusal) {
                 hasLoggedRefusal = true;
                 LOG.warn("[{}] cannot store a change, because {}", entity.label(), refused.getMessage());
+            }
+            if (instance != null && previous != null) {
+                instance.behavior()
+                        .environment()
+                        .onChangeRefused(
+                                type.protocol(),
+                                new EntityName(type.protocol().name(), entity.entityId()),
+                                previous.cbor(),
+                                String.valueOf(refused.getMessage()));
             }
             throw refused;
         }

@@ -88,7 +88,7 @@ final class PreservedComponents {
     static boolean copy(String storedName, StoredPart stored, StoredPart next, Rules rules) {
         PreservedComponents copier = new PreservedComponents(storedName, rules);
         copier.continueAt(stored, next);
-        copier.followMoves();
+        copier.followMoves(stored);
         return copier.hasCopied;
     }
 
@@ -174,7 +174,7 @@ final class PreservedComponents {
         }
     }
 
-    private void followMoves() {
+    private void followMoves(StoredPart stored) {
         List<StoredPart> leavers = new ArrayList<>();
         Map<JsonNode, @Nullable Object> formerMaps = new IdentityHashMap<>();
         lost.forEach(placed -> placed.part().forEachRecord(record -> {
@@ -184,12 +184,12 @@ final class PreservedComponents {
         }));
         Map<String, Deque<StoredPart>> sources = groupByContent(leavers);
         Set<JsonNode> moved = Collections.newSetFromMap(new IdentityHashMap<>());
-        List<Placed> arrivals = new ArrayList<>();
+        List<StoredPart> arrivals = new ArrayList<>();
         for (Placed placed : List.copyOf(gained)) {
             placed.part().forEachRecord(record -> {
                 Deque<StoredPart> equal = sources.get(record.knownContent());
                 if (equal == null || equal.isEmpty()) {
-                    return arrivals.add(new Placed(record, placed.map()));
+                    return arrivals.add(record);
                 }
                 requireInterchangeable(equal);
                 if (placed.map() != null
@@ -201,33 +201,38 @@ final class PreservedComponents {
                 return false;
             });
         }
-        List<Placed> departures = new ArrayList<>();
-        lost.forEach(placed -> placed.part()
-                .forEachRecord(
-                        record -> !moved.contains(record.value()) && departures.add(new Placed(record, placed.map()))));
-        continueChanged(departures, arrivals);
-        departures.forEach(departure -> requireDeleted(departure, arrivals));
+        continueChanged(stored, arrivals);
+        lost.forEach(placed -> placed.part().forEachRecord(record -> {
+            boolean isGone = !moved.contains(record.value());
+            if (isGone) {
+                requireDeleted(record, arrivals);
+            }
+            return isGone;
+        }));
     }
 
-    /**
-     * A changed record may instead have moved to, or come from, a place where an equal one has appeared or disappeared.
-     */
-    private void continueChanged(List<Placed> departures, List<Placed> arrivals) {
-        Map<String, Deque<StoredPart>> before = groupByContent(Stream.concat(
-                        departures.stream().map(Placed::part), changed.stream().map(Step::stored))
-                .toList());
-        Set<String> after = Stream.concat(
-                        arrivals.stream().map(Placed::part), changed.stream().map(Step::next))
-                .map(StoredPart::knownContent)
-                .collect(Collectors.toSet());
-        before.forEach((content, records) -> {
-            if (after.contains(content)) {
-                records.forEach(this::requireNoValueIn);
+    /** A new record that equals a stored one, or a changed one that equals one that has gone, may be that record or not. */
+    private void continueChanged(StoredPart stored, List<StoredPart> arrivals) {
+        Set<String> appeared = contentsOf(arrivals.stream());
+        Set<String> results = contentsOf(changed.stream().map(Step::next));
+        List<StoredPart> vacated =
+                new ArrayList<>(changed.stream().map(Step::stored).toList());
+        lost.forEach(placed -> placed.part().forEachRecord(vacated::add));
+        stored.forEachRecord(record -> {
+            if (!appeared.isEmpty() && appeared.contains(record.knownContent())) {
+                requireNoValueIn(record);
             }
+            return !appeared.isEmpty();
         });
+        vacated.stream()
+                .filter(record -> results.contains(record.knownContent()))
+                .forEach(this::requireNoValueIn);
+        Set<String> gone = contentsOf(vacated.stream());
         for (Step step : changed) {
-            if (after.contains(step.stored().knownContent())
-                    || before.containsKey(step.next().knownContent())) {
+            String before = step.stored().knownContent();
+            if (appeared.contains(before)
+                    || results.contains(before)
+                    || gone.contains(step.next().knownContent())) {
                 requireNoValueIn(step.stored());
             } else {
                 copyOwnValues(step.stored(), step.next());
@@ -235,22 +240,20 @@ final class PreservedComponents {
         }
     }
 
-    /**
-     * A record may live on as a new one that could hold its value, unless that only has another key in the same map.
-     */
-    private void requireDeleted(Placed departure, List<Placed> arrivals) {
-        for (UnreadComponent component : unknownIn(storedName, departure.part(), rules.isRequired())) {
-            for (Placed arrival : arrivals) {
-                boolean hasPlace =
-                        arrival.part().shape().equals(departure.part().shape())
-                                || rules.hasPlace()
-                                        .test(new UnreadComponent(
-                                                storedName, nameOf(arrival.part()), component.name()));
-                if (hasPlace && (departure.map() == null || !departure.map().equals(arrival.map()))) {
+    /** A record may live on as a new one that could hold its value. */
+    private void requireDeleted(StoredPart departure, List<StoredPart> arrivals) {
+        for (UnreadComponent component : unknownIn(storedName, departure, rules.isRequired())) {
+            for (StoredPart arrival : arrivals) {
+                if (arrival.shape().equals(departure.shape())
+                        || rules.hasPlace().test(new UnreadComponent(storedName, nameOf(arrival), component.name()))) {
                     refuse(component);
                 }
             }
         }
+    }
+
+    private static Set<String> contentsOf(Stream<StoredPart> records) {
+        return records.map(StoredPart::knownContent).collect(Collectors.toSet());
     }
 
     private void requireNoValueIn(StoredPart part) {

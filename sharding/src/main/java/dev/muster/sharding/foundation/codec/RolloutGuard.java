@@ -135,7 +135,7 @@ public final class RolloutGuard {
     }
 
     private boolean hasValue(UnreadComponent component, JsonNode value) {
-        return !ReadabilityChecker.isEmptyValue(value) || history.boxed().contains(component);
+        return !ReadabilityChecker.isEmptyValue(value) || history.nullable().contains(component);
     }
 
     /** Returns whether stored values may have components that this release lacks and that another one needs. */

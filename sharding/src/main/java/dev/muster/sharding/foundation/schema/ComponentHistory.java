@@ -17,17 +17,17 @@ import java.util.TreeSet;
  *
  * @param newer the components whose values must be kept, because the release that added them may return
  * @param removed the components whose values may be discarded
- * @param boxed the components in which 0 or false differs from a missing value
+ * @param nullable the components in which an empty value differs from a missing one
  */
 @Pure
 public record ComponentHistory(
-        SortedSet<UnreadComponent> newer, Set<UnreadComponent> removed, Set<UnreadComponent> boxed) {
+        SortedSet<UnreadComponent> newer, Set<UnreadComponent> removed, Set<UnreadComponent> nullable) {
     public static final ComponentHistory EMPTY = new ComponentHistory(new TreeSet<>(), Set.of(), Set.of());
 
     public ComponentHistory {
         newer = Collections.unmodifiableSortedSet(new TreeSet<>(newer));
         removed = Set.copyOf(removed);
-        boxed = Set.copyOf(boxed);
+        nullable = Set.copyOf(nullable);
     }
 
     /**
@@ -47,17 +47,17 @@ public record ComponentHistory(
      * @param recorded the names of the components that were newer at the end of the last rollout
      */
     public static ComponentHistory of(EntitySchema reader, Writers writers, boolean isRollback, Set<String> recorded) {
-        Set<UnreadComponent> boxed = new HashSet<>();
-        Set<UnreadComponent> current = findUnread(List.of(writers.current()), reader, boxed);
-        Set<UnreadComponent> removed = findUnread(writers.former(), reader, boxed);
+        Set<UnreadComponent> nullable = new HashSet<>();
+        Set<UnreadComponent> current = findUnread(List.of(writers.current()), reader, nullable);
+        Set<UnreadComponent> removed = findUnread(writers.former(), reader, nullable);
         removed.addAll(current);
 
-        SortedSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, boxed));
+        SortedSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, nullable));
         newer.removeAll(removed);
         if (isRollback) {
             newer.addAll(current);
         }
-        removed.addAll(findUnread(writers.withdrawn(), reader, boxed));
+        removed.addAll(findUnread(writers.withdrawn(), reader, nullable));
         removed.stream()
                 .filter(component -> recorded.contains(component.name()))
                 .forEach(newer::add);
@@ -65,16 +65,16 @@ public record ComponentHistory(
         removed.addAll(newer);
         newer.removeIf(reader::declaresDropOf);
         removed.removeAll(newer);
-        return new ComponentHistory(newer, removed, boxed);
+        return new ComponentHistory(newer, removed, nullable);
     }
 
     private static Set<UnreadComponent> findUnread(
-            List<EntitySchema> writers, EntitySchema reader, Set<UnreadComponent> boxed) {
+            List<EntitySchema> writers, EntitySchema reader, Set<UnreadComponent> nullable) {
         Set<UnreadComponent> unread = new HashSet<>();
         for (EntitySchema writer : writers) {
             SchemaComparison.Overlap overlap = SchemaComparison.findOverlap(writer, reader);
             unread.addAll(overlap.unread());
-            boxed.addAll(overlap.boxed());
+            nullable.addAll(overlap.nullable());
         }
         return unread;
     }

@@ -24,10 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class SchemaComparison {
-    private static final Set<String> BOXED_NAMES = Set.of(
-            "Boolean", "Byte", "Short", "Integer", "Long", "Float", "Double", "BigInteger", "BigDecimal", "Optional");
-    private static final String PLAN_REMEDY =
-            "a plan has no versions, so keep the component, and add one of the new type";
+    private static final Set<String> PRIMITIVES =
+            Set.of("boolean", "byte", "char", "short", "int", "long", "float", "double");
     private static final String NEW_VERSION_REMEDY =
             "keep the old record under another class name with %s, give the new one the "
                     + "next version, convert the old one with %s(...), and convert the new one back with "
@@ -102,9 +100,9 @@ public final class SchemaComparison {
     /**
      * The components in the writer's events or state that the reader's records lack.
      *
-     * @param boxed those of them that can be null and also 0 or false
+     * @param nullable those of them that are not primitive
      */
-    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<UnreadComponent> boxed) {}
+    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<UnreadComponent> nullable) {}
 
     public static Overlap findOverlap(EntitySchema writer, EntitySchema reader) {
         SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
@@ -294,8 +292,7 @@ public final class SchemaComparison {
     private void compareState(String name, SchemaType type) {
         SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
-            String remedy = reader.hasRecord("Workflow.Run") ? PLAN_REMEDY : newVersionRemedy(name, "upcastState");
-            compareTypes(new Location("the state", remedy), type, readType);
+            compareTypes(new Location("the state", newVersionRemedy(name, "upcastState")), type, readType);
         } else {
             report(
                     Severity.ALL_VALUES,
@@ -367,8 +364,8 @@ public final class SchemaComparison {
             if (storedName != null && !read.contains(name)) {
                 UnreadComponent component = new UnreadComponent(storedName, recordName, name);
                 overlap.unread().add(component);
-                if (BOXED_NAMES.contains(type.name())) {
-                    overlap.boxed().add(component);
+                if (!PRIMITIVES.contains(type.name())) {
+                    overlap.nullable().add(component);
                 }
             }
         });

@@ -156,22 +156,18 @@ class PreservedComponentsTest {
     }
 
     @Test
-    void a_map_entry_can_be_exchanged_for_a_different_one() {
-        SecondLot.State stored = new SecondLot.State(null, List.of(), Map.of("A1", ANN));
-
-        assertThat(afterRollback(stored, new FirstLot.State(null, List.of(), Map.of("B2", BOB)))
-                        .bySeat())
-                .isEqualTo(Map.of("B2", new SecondLot.Open("bob", null)));
-    }
-
-    @Test
     void rejects_a_write_that_leaves_it_open_whose_value_it_is() {
         Map<SecondLot.State, FirstLot.State> writes = Map.of(
-                new SecondLot.State(ANN, List.of(), Map.of()), new FirstLot.State(BOB, List.of(OLD_ANN), Map.of()),
+                new SecondLot.State(null, List.of(), Map.of("C3", ANN)),
+                new FirstLot.State(null, List.of(), Map.of("B2", BOB)),
+                new SecondLot.State(null, List.of(ANN), Map.of("D4", ANN)),
+                new FirstLot.State(OLD_ANN, List.of(OLD_ANN), Map.of("D4", OLD_ANN)),
+                new SecondLot.State(ANN, List.of(), Map.of()),
+                new FirstLot.State(BOB, List.of(OLD_ANN), Map.of()),
                 new SecondLot.State(null, List.of(ANN), Map.of()),
-                        new FirstLot.State(null, List.of(new FirstLot.Paid("ann")), Map.of()),
+                new FirstLot.State(null, List.of(new FirstLot.Paid("ann")), Map.of()),
                 new SecondLot.State(null, List.of(), Map.of("A1", ANN)),
-                        new FirstLot.State(null, List.of(), Map.of("B2", OLD_ANN)));
+                new FirstLot.State(null, List.of(), Map.of("B2", OLD_ANN)));
 
         writes.forEach((stored, next) -> assertThatThrownBy(() -> afterRollback(stored, next), "%s", next)
                 .isInstanceOf(ReleaseMismatchException.class));
@@ -190,6 +186,19 @@ class PreservedComponentsTest {
                         .newer())
                 .isEmpty();
         assertThat(contract.findRisks(List.of(first, FIRST))).noneMatch(risk -> risk.kind() == DataRisk.Kind.AVOIDABLE);
+    }
+
+    @Test
+    void a_fix_of_the_old_release_is_a_rollback_too_once_the_newer_one_has_returned() {
+        TypeProtocol first = TestProtocols.of(EntityType.of(FirstLot.class, FirstLot::new));
+        List<TypeProtocol> newer = List.of(TestProtocols.of(EntityType.of(SecondLot.class, SecondLot::new)));
+        List<TypeProtocol> fix = List.of(first, FIRST);
+        ReleaseContract contract = ReleaseContract.EMPTY;
+        for (List<TypeProtocol> release : List.of(List.of(first), newer, List.of(first), fix, newer)) {
+            contract = contract.settleTo(release);
+        }
+
+        assertThat(contract.componentHistory(first.schema(), fix).newer()).hasSize(2);
     }
 
     private static SecondLot.State afterRollback(SecondLot.State stored, FirstLot.State next) {

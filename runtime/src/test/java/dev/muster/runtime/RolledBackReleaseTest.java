@@ -1,9 +1,7 @@
-package dev.muster.runtime.startup;
+package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.runtime.ApplicationKit;
-import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -17,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Tests the old release after a rollback, together with group commit and signals. */
+/** Tests the old release after a rollback, together with group commit and workflows. */
 @SuppressWarnings("SameNameButDifferent") // Each release has its own records of the same names.
 class RolledBackReleaseTest {
     static final class Old {
@@ -43,10 +41,10 @@ class RolledBackReleaseTest {
         }
 
         static final class Trip extends Workflow<Trip, Plan> {
-            record Rebook() implements Request<Trip, Void> {}
 
             Trip() {
-                waitFor("rebook", Rebook.class).keep((plan, rebook) -> new Plan(List.of(new Booking("bob"))));
+                step("rebook", plan -> pause(Duration.ofSeconds(1)))
+                        .keep((plan, none) -> new Plan(List.of(new Booking("bob"))));
             }
         }
 
@@ -77,11 +75,10 @@ class RolledBackReleaseTest {
         }
 
         static final class Trip extends Workflow<Trip, Plan> {
-            record Rebook() implements Request<Trip, Void> {}
 
             Trip() {
-                waitFor("rebook", Rebook.class)
-                        .keep((plan, rebook) -> new Plan(List.of(
+                step("rebook", plan -> pause(Duration.ofSeconds(1)))
+                        .keep((plan, none) -> new Plan(List.of(
                                 new Booking("bob", plan.bookings().get(0).card()))));
             }
         }
@@ -112,18 +109,21 @@ class RolledBackReleaseTest {
     }
 
     @Test
-    void a_signal_that_would_lose_a_value_makes_the_workflow_stuck_until_the_release_returns() {
+    void a_workflow_that_would_lose_a_value_is_listed_as_stuck_until_the_release_returns() {
         try (ApplicationKit app = ApplicationKit.of(Old.node(), 1)) {
             app.switchTo(New.node());
             app.entity(New.Trip.class, "t")
                     .await(New.Trip.start(new New.Plan(List.of(new New.Booking("ann", "visa")))));
             app.switchTo(Old.node());
 
-            app.await(app.entity(Old.Trip.class, "t").ask(new Old.Trip.Rebook(), Duration.ofMinutes(1)));
+            app.advance(Duration.ofHours(1));
 
-            WorkflowStatus status = app.entity(Old.Trip.class, "t").await(Old.Trip.status());
-            assertThat(status.phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
-            assertThat(status.reason()).contains("deploy that release again");
+            assertThat(app.run().cluster().runningNodes().stream()
+                            .flatMap(node -> node.stuckWorkflows().findByType("Trip", app.now()).values().stream()))
+                    .singleElement()
+                    .extracting(WorkflowStatus::reason)
+                    .asString()
+                    .contains("deploy that release again");
             app.switchTo(New.node());
             app.advance(Duration.ofHours(1));
             assertThat(app.entity(New.Trip.class, "t")
