@@ -122,7 +122,7 @@ final class CassandraSessionManager {
                 .thenAccept(found -> found.ifPresent(replication -> replication
                         .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
                         .forEach(warning -> LOG.warn("{}", warning))));
-        CompletableFuture<?> alsoUnused = ServerRestrictions.findWarnings(open.session(), settings.keyspace())
+        CompletableFuture<?> unusedCheck = ServerRestrictions.findWarnings(open.session(), settings.keyspace())
                 .thenAccept(warnings -> warnings.forEach(warning -> LOG.warn("{}", warning)));
         return open;
     }

@@ -120,6 +120,7 @@ public final class Nodetool {
         }
     }
 
+    @SuppressWarnings("BanJNDI") // The address is that of the agent in a server that this build has started.
     private JMXConnector connect() throws IOException, AttachNotSupportedException {
         VirtualMachine server = VirtualMachine.attach(Long.toString(pid));
         try {

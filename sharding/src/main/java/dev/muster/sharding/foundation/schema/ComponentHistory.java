@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Pure;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -52,7 +53,7 @@ public record ComponentHistory(
         Set<UnreadComponent> removed = findUnread(writers.former(), reader, nullable);
         removed.addAll(current);
 
-        SortedSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, nullable));
+        NavigableSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, nullable));
         newer.removeAll(removed);
         if (isRollback) {
             newer.addAll(current);
