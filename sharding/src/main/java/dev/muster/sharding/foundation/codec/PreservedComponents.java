@@ -176,7 +176,7 @@ final class PreservedComponents {
 
     private void followMoves(StoredPart stored) {
         List<StoredPart> leavers = new ArrayList<>();
-        Map<JsonNode, @Nullable Object> formerMaps = new IdentityHashMap<>();
+        IdentityHashMap<JsonNode, @Nullable Object> formerMaps = new IdentityHashMap<>();
         lost.forEach(placed -> placed.part().forEachRecord(record -> {
             leavers.add(record);
             formerMaps.put(record.value(), placed.map());
@@ -246,7 +246,7 @@ final class PreservedComponents {
             for (StoredPart arrival : arrivals) {
                 if (arrival.shape().equals(departure.shape())
                         || rules.hasPlace().test(new UnreadComponent(storedName, nameOf(arrival), component.name()))) {
-                    refuse(component);
+                    throw refusalOf(component);
                 }
             }
         }
@@ -257,11 +257,13 @@ final class PreservedComponents {
     }
 
     private void requireNoValueIn(StoredPart part) {
-        findUnknown(storedName, part, rules.isRequired()).ifPresent(PreservedComponents::refuse);
+        findUnknown(storedName, part, rules.isRequired()).ifPresent(component -> {
+            throw refusalOf(component);
+        });
     }
 
-    static void refuse(UnreadComponent component) {
-        throw new ReleaseMismatchException("a newer release has stored a value in the component " + component.name()
+    static ReleaseMismatchException refusalOf(UnreadComponent component) {
+        return new ReleaseMismatchException("a newer release has stored a value in the component " + component.name()
                 + " of " + component.recordName() + ", which this change would lose; deploy that release again, or "
                 + component.dropRemedy());
     }

@@ -155,7 +155,9 @@ public final class RolloutGuard {
         BiPredicate<UnreadComponent, JsonNode> isRequired =
                 (component, value) -> hasValue(component, value) && isNewer(protocol, component);
         if (!stored.name().equals(next.name())) {
-            PreservedComponents.findUnknown(stored.name(), source, isRequired).ifPresent(PreservedComponents::refuse);
+            PreservedComponents.findUnknown(stored.name(), source, isRequired).ifPresent(component -> {
+                throw PreservedComponents.refusalOf(component);
+            });
             return null;
         }
         ProcessType process = protocol.process();
