@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RateLimitsTest {
@@ -95,6 +96,21 @@ class RateLimitsTest {
                     .limit(limit)
                     .undo((plan, item) -> call(key -> callProvider("refund")))
                     .within(Duration.ofSeconds(10));
+        }
+    }
+
+    /** Has more items than it runs at a time, and runs each in a child. */
+    final class Wholesale extends Workflow<Wholesale, Plan> {
+        Wholesale() {
+            forEach("order", plan -> orders(25), item -> item, (plan, item) -> child(Payment.class, plan))
+                    .within(Duration.ofMinutes(1));
+        }
+    }
+
+    final class Poller extends Workflow<Poller, Plan> {
+        Poller() {
+            step("poll", plan -> call(key -> callProvider(plan.order()))).limit(FIVE_A_SECOND);
+            choose("again", plan -> "poll", "poll");
         }
     }
 
@@ -262,6 +278,80 @@ class RateLimitsTest {
         app.advance(Duration.ofMinutes(7));
 
         assertThat(calls).extracting(Call::order).containsExactlyInAnyOrder("0", "40", "41");
+    }
+
+    @Test
+    void calls_that_are_canceled_after_a_restart_waste_no_turns() {
+        run(step -> step.limit(ONE_A_MINUTE));
+        start(42);
+        app.advance(Duration.ofSeconds(10));
+        app.restart();
+
+        orders(40).stream().skip(1).forEach(order -> ask(order, Payment.undo("canceled")));
+        app.advance(Duration.ofMinutes(3));
+
+        assertThat(calls).extracting(Call::order).containsExactly("0", "40", "41");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CRASH", "LOST_LEASE", "FULL_RESTART"})
+    void a_call_that_never_had_its_turn_can_be_canceled_after_a_failure(InjectedFault fault) {
+        run(step -> step.limit(RateLimit.perSecond("provider", 20)));
+        start(150);
+        app.injectFaults(fault);
+        app.advance(Duration.ofSeconds(3));
+        app.stopFaults();
+        long faults = app.run().cluster().faults().injected().size();
+
+        List<String> canceled = new ArrayList<>();
+        for (String order : orders(150)) {
+            boolean isAcknowledged = app.await(app.entity(Payment.class, order)
+                    .ask(Payment.undo("canceled"))
+                    .handle((status, failure) -> failure == null));
+            if (isAcknowledged && calls.stream().noneMatch(call -> call.order().equals(order))) {
+                canceled.add(order);
+            }
+        }
+        app.settle();
+
+        assertThat(faults).isPositive();
+        assertThat(canceled).isNotEmpty();
+        assertThat(calls)
+                .filteredOn(call -> canceled.contains(call.order()))
+                .as("only a call whose permit had just been stored")
+                .hasSizeLessThanOrEqualTo((int) faults);
+    }
+
+    @Test
+    void the_children_of_the_oldest_workflows_go_first_even_if_they_need_a_retry() {
+        provider = order -> calls.size() % 10 == 0
+                ? CompletableFuture.failedFuture(new CallHadNoEffect("unavailable"))
+                : CompletableFuture.completedFuture(order);
+        app = ApplicationKit.of(
+                release(step -> step.limit(FIVE_A_SECOND).retry(10, Duration.ofMillis(100)))
+                        .entity(Wholesale.class, Wholesale::new),
+                1);
+
+        orders(20).forEach(order -> app.entity(Wholesale.class, order).await(Wholesale.start(new Plan(order))));
+        app.settle();
+
+        assertThat(orders(9))
+                .allSatisfy(order -> assertThat(app.entity(Wholesale.class, order)
+                                .await(Wholesale.status())
+                                .phase())
+                        .isEqualTo(Phase.DONE));
+    }
+
+    @Test
+    void endless_loops_do_not_take_every_turn() {
+        app = ApplicationKit.of(release(step -> step.limit(FIVE_A_SECOND)).entity(Poller.class, Poller::new), 1);
+        orders(10).forEach(order -> app.entity(Poller.class, order).await(Poller.start(new Plan("poll"))));
+        app.advance(Duration.ofSeconds(5));
+
+        start(1);
+        app.advance(Duration.ofSeconds(5));
+
+        assertThat(status("0").phase()).isEqualTo(Phase.DONE);
     }
 
     @Test

@@ -40,7 +40,7 @@ class ShardingLayersTest {
             core.behavior:           foundation.* spi core.delivery
             core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
             core.entity:             foundation.* core.behavior core.delivery core.journal core.lifecycle core.storage
-            limit:                   foundation.* core.behavior
+            limit:                   foundation.* core.behavior spi.WorkflowOrigin
             workflow.saga:           spi core.behavior
             workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga
             cluster.transport:       foundation.*
@@ -67,6 +67,7 @@ class ShardingLayersTest {
             runtime:                bridge bridge.startup cluster.placement cluster.release
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
+            runtime.admin:          spi.RepairPreview
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
             runtime.consumer:       testkit.simulation
             runtime.coordination:   testkit.simulation

@@ -9,6 +9,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.spi.ActionFactory;
 import dev.muster.sharding.spi.EntityRuntime;
+import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WaitingReplies;
 import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.spi.WorkflowRuntime;
@@ -43,6 +44,11 @@ final class Wiring {
             @Override
             public Request<?, ?> createLimitWakeup(String tag) {
                 return new Workflow.Returned<>(tag, 0, "", false);
+            }
+
+            @Override
+            public Request<?, RepairPreview> createRepairPreview() {
+                return new Workflow.PreviewRepairs<>();
             }
         });
     }

@@ -3,10 +3,12 @@ package dev.muster.sharding;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.spi.ItemOptions;
 import dev.muster.sharding.spi.RejectionCodes;
+import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.spi.StepOptions;
 import dev.muster.sharding.spi.StoresState;
 import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.spi.WorkflowSteps;
@@ -84,13 +86,20 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     @Wire("Workflow.Describe")
     record Describe<W extends Workflow<W, P>, P>() implements Request<W, WorkflowDetails> {}
 
+    @Wire("Workflow.PreviewRepairs")
+    record PreviewRepairs<W extends Workflow<W, P>, P>() implements Request<W, RepairPreview> {}
+
     @Wire("Workflow.UndoAssumingNoEffect")
     record UndoAssumingNoEffect<W extends Workflow<W, P>, P>(String step, String reason)
             implements Request<W, WorkflowStatus> {}
 
     @Wire("Workflow.StartChild")
-    record StartChild<W extends Workflow<W, P>, P>(P plan, String parentType, String parentId, int depth)
-            implements Request<W, Void> {}
+    record StartChild<W extends Workflow<W, P>, P>(
+            P plan,
+            String parentType,
+            String parentId,
+            int depth,
+            @Nullable WorkflowOrigin origin) implements Request<W, Void> {}
 
     @Wire("Workflow.ChildEnded")
     record ChildEnded<W extends Workflow<W, P>, P>(
@@ -140,7 +149,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * request has come from a rate limit, and the step looks at its permit or asks for one. Earlier versions of Muster
      * ignore it then.
      *
-     * @param tag identifies the step or branch that made the call
+     * @param tag identifies the step or branch that made the call; empty if a rate limit wakes all that wait
      * @param before the step's failure count when the attempt began
      * @param failure the reason for the failure or rejection; empty after a success
      */
@@ -163,6 +172,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(AwaitEnd.class, request -> runner.onAwaitEnd());
         addHandler(AwaitResult.class, request -> runner.onAwaitResult());
         addHandler(Describe.class, request -> reply(runner.details()));
+        addHandler(PreviewRepairs.class, request -> reply(runner.previewRepairs()));
         addHandler(Retry.class, request -> runner.repairs().onRetry());
         addHandler(Skip.class, skip -> runner.repairs().onSkip(skip.step(), null));
         addHandler(SkipTo.class, skip -> runner.repairs().onSkip(skip.step(), skip.target()));
@@ -178,7 +188,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(
                 StartChild.class,
                 start -> runner.onStartAsChild(
-                        ((StartChild<W, P>) start).plan(), start.parentType(), start.parentId(), start.depth()));
+                        ((StartChild<W, P>) start).plan(),
+                        start.parentType(),
+                        start.parentId(),
+                        start.depth(),
+                        start.origin()));
         addHandler(
                 ChildEnded.class,
                 end -> runner.inputs()
@@ -680,7 +694,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
                 .startChild(
                         entity(type, id()),
                         self(),
-                        (ownType, depth) -> new StartChild<C, Q>(plan, ownType, id(), depth)));
+                        (ownType, depth, origin) -> new StartChild<C, Q>(plan, ownType, id(), depth, origin)));
     }
 
     /**

@@ -235,7 +235,8 @@ public final class WorkflowStep<P, R> {
      * step("charge", plan -> call(key -> provider.charge(key, plan))).limit(RateLimit.perSecond("provider", 5));
      * }</pre>
      *
-     * <p>Calls get their turns roughly in the order in which their workflows reached their steps. Waiting holds no
+     * <p>The calls of the oldest workflow go first, with those of its children, as long as the queue is shorter than the
+     * deadlines. Waiting holds no
      * thread, uses no attempt and does not count toward an attempt's timeout, but it does count toward
      * {@link #within}. A step function that returns {@code ask} or {@code child} makes a limited step stuck.
      *

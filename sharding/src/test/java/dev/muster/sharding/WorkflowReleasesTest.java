@@ -66,7 +66,7 @@ class WorkflowReleasesTest {
         Harness flow = amendingWhenTheLoopIsRetired();
         WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
         flow.kit.restartFromState(
-                new WorkflowState<>(new Plan(""), null, 0, state.progress(), null, null, null, null, false, 0));
+                new WorkflowState<>(new Plan(""), null, 0, state.progress(), null, null, null, null, false, 0, null));
 
         flow.kit.ask(Scripted.skip("amend"));
 
@@ -286,7 +286,7 @@ class WorkflowReleasesTest {
         flow.kit.advance(ofSeconds(6));
         WorkflowState<?> state = (WorkflowState<?>) flow.kit.state();
         flow.kit.restartFromState(new WorkflowState<>(
-                new Plan(""), null, 0, state.progress(), state.flow(), state.history(), null, null, false, 0));
+                new Plan(""), null, 0, state.progress(), state.flow(), state.history(), null, null, false, 0, null));
 
         refunds.last().complete("refunded");
 

@@ -185,8 +185,8 @@ class WorkflowSignalsTest {
                 "",
                 List.of(),
                 List.of("note"));
-        flow.kit.restartFromState(
-                new WorkflowState<>(new Plan(""), new Plan("700 "), 0, progress, null, null, null, null, false, 0));
+        flow.kit.restartFromState(new WorkflowState<>(
+                new Plan(""), new Plan("700 "), 0, progress, null, null, null, null, false, 0, null));
 
         quotes.last().complete("9");
 

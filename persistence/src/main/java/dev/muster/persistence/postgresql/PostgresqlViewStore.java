@@ -34,8 +34,8 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of views in a {@link ViewSchema}. Each method calls one of the schema's functions in one round trip, so a
- * client holds no lock while it computes. Functions also keep their plans behind a pooler.
+ * The rows of views in a {@link ViewSchema}. Each method takes one round trip, so a client holds no lock while it
+ * computes. Most call one of the schema's functions, which keep their plans behind a pooler.
  *
  * <p>Queries share two connections, of which counts occupy at most one. If the schema is missing, even because it was
  * dropped a moment ago, all tables count as retired.
@@ -155,21 +155,17 @@ public final class PostgresqlViewStore implements ViewStore {
     @Override
     public CompletableFuture<Optional<Answer<List<Hit>>>> scan(
             long table, int index, List<Range> ranges, boolean isDescending, int limit) {
-        List<Object> arguments = List.of(
-                table,
-                column(ranges, Range::from),
-                column(ranges, Range::to),
-                ranges.stream().mapToInt(Range::prefixLength).toArray(),
-                limit);
-        String function = "scan_k" + KeyColumns.requireIndex(index) + (isDescending ? "_desc" : "_asc");
-        String sql = schema.qualify("SELECT * FROM " + call(function, arguments));
+        ViewPageQuery query = ViewPageQuery.of(table, index, ranges, isDescending, limit);
+        String sql = schema.qualify(query.script());
         Task<Optional<Answer<List<Hit>>>> scan = statements -> {
             List<Answer<List<Hit>>> answer = new ArrayList<>(1);
-            statements.run(sql, arguments, row -> {
+            statements.run(sql, query.arguments(), row -> {
                 if (answer.isEmpty()) {
                     answer.add(new Answer<>(new ArrayList<>(), row.getLong(1)));
-                } else {
-                    answer.get(0).value().add(new Hit(row.getBytes(2), row.getBytes(3)));
+                }
+                byte[] position = row.getBytes(2);
+                if (position != null) {
+                    answer.get(0).value().add(new Hit(position, row.getBytes(3)));
                 }
             });
             return answer.stream().findFirst();

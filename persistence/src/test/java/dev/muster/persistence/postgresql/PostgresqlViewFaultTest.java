@@ -10,6 +10,7 @@ import static dev.muster.persistence.view.ViewRows.commit;
 import static dev.muster.persistence.view.ViewRows.purgeAll;
 import static dev.muster.persistence.view.ViewRows.row;
 import static dev.muster.persistence.view.ViewRows.tableWith;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -26,6 +27,7 @@ import dev.muster.postgresql.PostgresqlServer;
 import java.sql.Connection;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -260,16 +262,15 @@ class PostgresqlViewFaultTest {
     void queries_read_few_pages_whenever_their_plans_and_statistics_were_made() {
         ViewStore store = open(Variant.DATA_SOURCE, url);
         long table = tableWith(store).id();
-        String one = table + ", '{a}', '{b}'";
-        String two = table + ", '{a,b}', '{b,c}'";
-        List<String> queries = new ArrayList<>(List.of("count_k1(" + table + ", '{a1000}', '{a1001}')"));
-        for (String scan : List.of("scan_k0_asc", "scan_k0_desc", "scan_k1_asc", "scan_k1_desc")) {
-            queries.add(scan + "(" + one + ", '{0}', 10)");
-            queries.add(scan + "(" + two + ", '{1,1}', 10)");
+        List<String> queries =
+                new ArrayList<>(List.of("SELECT * FROM muster_views.count_k1(" + table + ", '{a1000}', '{a1001}')"));
+        for (int variant = 0; variant < 4; variant++) {
+            queries.add(pageQuery(table, variant / 2, variant % 2 == 0, List.of(range("a", "b"))));
+            queries.add(pageQuery(table, variant / 2, variant % 2 == 0, List.of(range("a", "b"), range("b", "c"))));
         }
         sql(url, "ALTER TABLE muster_views.view_row SET (autovacuum_enabled = off); ANALYZE");
         SqlClient early = closeLater(new SqlClient(url));
-        queries.forEach(query -> early.run("SELECT muster_views." + query));
+        queries.forEach(early::run);
 
         sql(url, """
                 INSERT INTO muster_views.view_row (table_id, version, id, body, k0, k1)
@@ -283,12 +284,53 @@ class PostgresqlViewFaultTest {
         assertFewPages(early, queries);
     }
 
+    @Test
+    void a_page_costs_the_same_beside_an_old_snapshot() {
+        long table = tableWith(open(Variant.DATA_SOURCE, url)).id();
+        SqlClient reader = closeLater(new SqlClient(url));
+        String page = pageQuery(table, 1, false, List.of(range("a", "b")));
+        assertFewPages(reader, List.of(page));
+        long before = reader.pagesOf(page);
+        closeLater(new SqlClient(url)).run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+
+        sql(
+                url,
+                "DO $$ BEGIN FOR i IN 1..5000 LOOP UPDATE muster_views.view_table SET step = step + 1; END LOOP; END $$");
+
+        assertThat(reader.pagesOf(page)).isLessThanOrEqualTo(before + 2);
+    }
+
+    private static ViewStore.Range range(String from, String to) {
+        return new ViewStore.Range(from.getBytes(UTF_8), to.getBytes(UTF_8), 0);
+    }
+
+    /** Returns the statement of a page with its arguments as literals. */
+    private static String pageQuery(long table, int index, boolean isDescending, List<ViewStore.Range> ranges) {
+        ViewPageQuery query = ViewPageQuery.of(table, index, ranges, isDescending, 10);
+        String sql = query.sql();
+        for (Object argument : query.arguments()) {
+            sql = sql.replaceFirst("\\?", literalOf(argument));
+        }
+        return sql;
+    }
+
+    private static String literalOf(Object argument) {
+        if (argument instanceof byte[] bytes) {
+            return "'" + new String(bytes, UTF_8) + "'::bytea";
+        } else if (argument instanceof byte[][] keys) {
+            return "ARRAY"
+                    + Arrays.stream(keys)
+                            .map(PostgresqlViewFaultTest::literalOf)
+                            .toList();
+        }
+        return argument instanceof int[] numbers ? "ARRAY" + Arrays.toString(numbers) : argument.toString();
+    }
+
     private static void assertFewPages(SqlClient client, List<String> queries) {
+        client.run(ViewPageQuery.PLANNER_SETTINGS.replace("true", "false"));
         for (String query : queries) {
-            client.run("SELECT muster_views." + query);
-            assertThat(client.pagesOf("SELECT * FROM muster_views." + query))
-                    .as(query)
-                    .isLessThan(40);
+            client.run(query);
+            assertThat(client.pagesOf(query)).as(query).isLessThan(40);
         }
     }
 

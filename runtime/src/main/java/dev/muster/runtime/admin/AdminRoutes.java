@@ -65,6 +65,7 @@ public final class AdminRoutes {
                 .get("/muster/messages", jsonHandler(messages::queryOverdue))
                 .post("/muster/messages/retry", jsonHandler(messages::retry))
                 .post("/muster/messages/discard", jsonHandler(messages::discard))
+                .post("/muster/limits/resume", jsonHandler(new LimitEndpoints(node, types)::resume))
                 .post("/muster/log", jsonHandler(cluster::setLogLevel))
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));

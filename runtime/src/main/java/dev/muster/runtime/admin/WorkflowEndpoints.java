@@ -13,7 +13,9 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.StoredWorkflow;
+import dev.muster.sharding.spi.RepairPreview;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +55,7 @@ final class WorkflowEndpoints {
      * One workflow.
      *
      * @param details null if the workflow did not reply, in which case the status comes from the store
+     * @param repairs null if the workflow runs on an earlier version of Muster, or did not reply
      * @param fault why there are no details
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -60,6 +63,7 @@ final class WorkflowEndpoints {
             String type,
             WorkflowRow status,
             @Nullable DetailsView details,
+            @Nullable RepairPreview repairs,
             @Nullable String fault) {}
 
     /** The JSON form of {@link WorkflowDetails}. */
@@ -139,9 +143,20 @@ final class WorkflowEndpoints {
                         () -> new AdminRequestException(404, "nothing is stored for " + type.name() + " [" + id + "]"));
         try {
             WorkflowDetails details = ask(type, id, Workflow.<AnyWorkflow, Object>describeRun());
-            return new WorkflowView(type.name(), toRow(id, details.status()), toView(details), null);
+            return new WorkflowView(
+                    type.name(), toRow(id, details.status()), toView(details), previewRepairs(type, id), null);
         } catch (EntityException failed) {
-            return new WorkflowView(type.name(), toRow(id, stored.status()), null, failed.getMessage());
+            return new WorkflowView(type.name(), toRow(id, stored.status()), null, null, failed.getMessage());
+        }
+    }
+
+    @SuppressWarnings("unchecked") // Every workflow accepts the request.
+    private @Nullable RepairPreview previewRepairs(EntityType<?> type, String id) {
+        try {
+            return ask(type, id, (Request<AnyWorkflow, RepairPreview>)
+                    EntityTypeAccess.get().createRepairPreview());
+        } catch (EntityException unsupported) {
+            return null;
         }
     }
 

@@ -2,14 +2,13 @@ package dev.muster.runtime.view;
 
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entities whose rows have to be loaded, and the positions that can be stored once they are. Loads finish in any
@@ -22,8 +21,17 @@ import java.util.Optional;
 @Pure
 final class ChangeQueue {
     private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
-    private final Map<String, Load> waiting = new LinkedHashMap<>();
+    private final Map<String, Load> changes = new LinkedHashMap<>();
+    private final Map<String, Load> background = new LinkedHashMap<>();
     private final Map<String, Load> running = new HashMap<>();
+
+    /** Each lane has its own order and its own slots, so that neither can starve the other. */
+    enum Lane {
+        CHANGES,
+
+        /** The entities of a build, and those that are retried or polled. */
+        BACKGROUND
+    }
 
     private static final class Checkpoint {
         FillPosition position;
@@ -41,7 +49,6 @@ final class ChangeQueue {
         final String entityId;
         boolean isRetry;
         private final Checkpoint checkpoint;
-        private long startNanos;
 
         private Load(String entityId, boolean isRetry, Checkpoint checkpoint) {
             this.entityId = entityId;
@@ -55,15 +62,18 @@ final class ChangeQueue {
      *
      * @param changedAtMillis when the first of them changed, or {@code Long.MAX_VALUE} if they do not count as lag
      */
-    void add(List<String> entityIds, boolean isRetry, FillPosition position, long changedAtMillis) {
+    void add(Lane lane, List<String> entityIds, boolean isRetry, FillPosition position, long changedAtMillis) {
         Checkpoint checkpoint = new Checkpoint(position, changedAtMillis);
         for (String id : entityIds) {
-            Load known = waiting.putIfAbsent(id, new Load(id, isRetry, checkpoint));
-            if (known == null) {
+            Load load = changes.getOrDefault(id, background.get(id));
+            if (load == null) {
+                load = new Load(id, isRetry, checkpoint);
                 checkpoint.unfinished++;
-            } else {
-                known.isRetry &= isRetry;
+                waitingIn(lane).put(id, load);
+            } else if (lane == Lane.CHANGES && background.remove(id) != null) {
+                changes.put(id, load);
             }
+            load.isRetry &= isRetry;
         }
         // Behind a slow load, finished checkpoints would pile up.
         while (!checkpoints.isEmpty() && checkpoints.getLast().unfinished == 0 && checkpoints.size() > 1) {
@@ -73,22 +83,35 @@ final class ChangeQueue {
         checkpoints.add(checkpoint);
     }
 
-    /** Starts loads until {@code maxRecent} of those that are running have started since {@code recentNanos}. */
-    List<Load> start(long nowNanos, long recentNanos, int maxRecent, int maxRunning) {
-        long recent = running.values().stream()
-                .filter(load -> load.startNanos - recentNanos >= 0)
-                .count();
-        List<Load> started = new ArrayList<>();
-        Iterator<Load> candidates = waiting.values().iterator();
-        while (recent + started.size() < maxRecent && running.size() < maxRunning && candidates.hasNext()) {
-            Load load = candidates.next();
-            if (running.putIfAbsent(load.entityId, load) == null) {
-                candidates.remove();
-                load.startNanos = nowNanos;
-                started.add(load);
+    boolean canStart(Lane lane, int maxRunning) {
+        return findNext(lane, maxRunning) != null;
+    }
+
+    /** Starts the first load of a lane whose entity is not being loaded. Returns null if none can start. */
+    @Nullable
+    Load start(Lane lane, int maxRunning) {
+        Load load = findNext(lane, maxRunning);
+        if (load != null) {
+            waitingIn(lane).remove(load.entityId);
+            running.put(load.entityId, load);
+        }
+        return load;
+    }
+
+    /** Changes leave one load to the background, which heavy writes would otherwise starve. */
+    private @Nullable Load findNext(Lane lane, int maxRunning) {
+        if (running.size() < (lane == Lane.CHANGES && !background.isEmpty() ? maxRunning - 1 : maxRunning)) {
+            for (Load load : waitingIn(lane).values()) {
+                if (!running.containsKey(load.entityId)) {
+                    return load;
+                }
             }
         }
-        return started;
+        return null;
+    }
+
+    private Map<String, Load> waitingIn(Lane lane) {
+        return lane == Lane.CHANGES ? changes : background;
     }
 
     /** Ends a load, and returns when the change happened that it was added for. */
@@ -107,8 +130,8 @@ final class ChangeQueue {
         return Optional.ofNullable(passed);
     }
 
-    int waitingCount() {
-        return waiting.size();
+    int waitingCount(Lane lane) {
+        return waitingIn(lane).size();
     }
 
     boolean isEmpty() {

@@ -13,17 +13,14 @@ import java.util.function.Function;
 
 /** The views that one node declares, and the workers of those that are assigned to it. Thread safe. */
 final class DeclaredViews {
-    /** The heap for the states that all views keep between loads, and again for those being loaded. */
-    private static final long STATE_BYTES = 32 << 20;
-
     private final Map<String, LocalView<?>> byName = new LinkedHashMap<>();
     private final Map<String, ViewWorker> workers = new LinkedHashMap<>();
     private boolean isClosed;
 
     DeclaredViews(Map<ViewDefinition<?>, TableName> tables, Function<TableName, ViewHost> hosts) {
-        tables.forEach((definition, table) -> byName.put(
-                definition.name(),
-                new LocalView<>(definition, table, hosts.apply(table), STATE_BYTES / tables.size())));
+        LoadBudget budget = LoadBudget.sharedBy(tables.size());
+        tables.forEach((definition, table) ->
+                byName.put(definition.name(), new LocalView<>(definition, table, hosts.apply(table), budget)));
     }
 
     List<LocalView<?>> all() {

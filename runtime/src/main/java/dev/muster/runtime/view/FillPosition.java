@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * How far a {@link TableFiller} has come. The stored scan position is the {@code scan}, followed by the Base64 ids of
- * the entities that are polled, each after a space.
+ * the entities that are polled, each after a space. An empty id means that there are too many to list.
  *
  * @param offset in the change log
  * @param scan the cursor in the list of ids, {@link #SCAN_START} or {@link #SCAN_END}
@@ -65,6 +65,10 @@ record FillPosition(String offset, String scan, boolean isReady, long finishedPa
     /** Moves the scan to a cursor, or to its end if there is none. */
     FillPosition withScanCursor(Optional<String> cursor) {
         return new FillPosition(offset, cursor.orElse(SCAN_END), isReady, finishedPasses);
+    }
+
+    FillPosition withScanRestarted() {
+        return withScanCursor(Optional.of(SCAN_START));
     }
 
     FillPosition withPassFinished() {

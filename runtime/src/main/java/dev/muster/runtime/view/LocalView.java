@@ -46,12 +46,12 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
-    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, long heapShare) {
+    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, LoadBudget budget) {
         this.definition = definition;
         this.tableName = tableName;
         this.host = host;
         this.states = host.statesOf(tableName);
-        this.loader = new RowLoader<>(definition, host, states, heapShare);
+        this.loader = new RowLoader<>(definition, host, states, budget);
         this.monitor = new TableMonitor(host, tableName);
         this.watches = new PageWatches<>(this);
     }
@@ -155,7 +155,7 @@ final class LocalView<R> {
         for (String id : entityIds) {
             loads = loads.thenCompose(earlier -> host.platform()
                     .orTimeout(
-                            loader.load(id, false),
+                            loader.load(id, false, null),
                             Duration.ofNanos(
                                     Math.max(1, deadlineNanos - host.platform().nanoTime())))
                     .exceptionally(timeout -> Loaded.unread(new RowLoader.Failure(

@@ -6,18 +6,23 @@ import dev.muster.sharding.bridge.StoredSizes;
 import java.io.NotSerializableException;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Marks the failures of a store, which are temporary, unlike those of an entity's data or code.
- *
- * @param onRead receives the size of each event, and 0 at the end of each read
  */
-record MarkingSource(CommittedStates.Source source, LongConsumer onRead) implements CommittedStates.Source {
+record MarkingSource(CommittedStates.Source source, Listener listener) implements CommittedStates.Source {
     private static final int MAX_CAUSES = 10;
+
+    /** Tells the time in the store from the time in the application's code. */
+    interface Listener {
+        void onWaiting();
+
+        /** Receives the size of each event before it is applied, and 0 at the end of each read. */
+        void onRead(long eventBytes);
+    }
 
     static final class StoreFailedException extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -40,21 +45,23 @@ record MarkingSource(CommittedStates.Source source, LongConsumer onRead) impleme
     @Override
     public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
         return mark(() -> source.replay(persistenceId, fromSequenceNr, event -> {
-            onRead.accept(StoredSizes.eventBytesOf(event.payload()));
+            listener.onRead(StoredSizes.eventBytesOf(event.payload()));
             consumer.accept(event);
+            listener.onWaiting();
         }));
     }
 
     private <T> T mark(Supplier<T> read) {
+        listener.onWaiting();
         try {
-            T result = read.get();
-            onRead.accept(0);
-            return result;
+            return read.get();
         } catch (Exception failed) { // Serializers throw checked exceptions undeclared.
             if (isCorruptPayload(failed)) {
                 throw new IllegalStateException("a stored payload is corrupt: " + failed, failed);
             }
             throw new StoreFailedException(failed);
+        } finally {
+            listener.onRead(0);
         }
     }
 

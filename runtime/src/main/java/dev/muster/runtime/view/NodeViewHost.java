@@ -16,11 +16,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import org.apache.pekko.actor.ActorSystem;
 
 /** Runs views on a real node. Thread safe. */
 final class NodeViewHost implements ViewHost {
-    /** Leaves room for included entities, and for calls that have timed out and never return. */
+    /** For one view. It leaves room for included entities, and for calls that have timed out and never return. */
     private static final int MAX_LOAD_THREADS = 1024;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -30,7 +32,7 @@ final class NodeViewHost implements ViewHost {
     private final DatabaseStore entities;
     private final ViewStore rows;
     private final CommittedStates.Source source;
-    private final Executor listingThreads;
+    private final ExecutorService pool;
 
     NodeViewHost(ActorSystem system, DatabaseStore entities, ViewStore rows) {
         this.system = system;
@@ -38,7 +40,8 @@ final class NodeViewHost implements ViewHost {
         this.entities = entities;
         this.rows = rows;
         this.source = new ReaderSource(entities);
-        this.listingThreads = newPool("muster-view-listing");
+        this.pool = threads.newElasticPool(threads.numbered("muster-view-load"), Integer.MAX_VALUE);
+        system.registerOnTermination((Runnable) pool::shutdownNow);
     }
 
     @Override
@@ -74,7 +77,7 @@ final class NodeViewHost implements ViewHost {
                         return reader.listIds(entityType, table, cursor, limit);
                     }
                 },
-                listingThreads);
+                pool);
     }
 
     @Override
@@ -82,15 +85,22 @@ final class NodeViewHost implements ViewHost {
         return system.getDispatcher();
     }
 
+    /** All views share the idle threads, but the blocked ones of each view are counted separately. */
     @Override
     public Executor loadThreads(String view) {
-        return newPool("muster-view-" + view);
-    }
-
-    private Executor newPool(String name) {
-        ExecutorService pool = threads.newElasticPool(threads.numbered(name), MAX_LOAD_THREADS);
-        system.registerOnTermination((Runnable) pool::shutdownNow);
-        return pool;
+        Semaphore free = new Semaphore(MAX_LOAD_THREADS);
+        return task -> {
+            if (!free.tryAcquire()) {
+                throw new RejectedExecutionException("the view [" + view + "] has " + MAX_LOAD_THREADS + " threads");
+            }
+            pool.execute(() -> {
+                try {
+                    task.run();
+                } finally {
+                    free.release();
+                }
+            });
+        };
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.muster.runtime.view;
 
 import dev.muster.persistence.view.ViewStore.Row;
+import dev.muster.runtime.view.LoadLimiter.Slot;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.CommittedStates.Committed;
 import dev.muster.sharding.bridge.CommittedStates.Replay;
@@ -26,7 +27,7 @@ final class RowLoader<R> {
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
     private static final int MIN_RUNNING_LOADS = 4;
-    private static final int MAX_RUNNING_LOADS = 256;
+
     private static final int ENTRY_OVERHEAD_BYTES = 2 << 10;
     private static final int HEAP_BYTES_PER_ENCODED_BYTE = 8;
 
@@ -38,8 +39,7 @@ final class RowLoader<R> {
     private final CommittedStates states;
     private final Executor threads;
 
-    /** This view's heap budget in bytes. It applies separately to cached states and to running loads. */
-    private final long heapShare;
+    private final LoadBudget budget;
 
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
     private final Map<String, Cached> replays = new LinkedHashMap<>();
@@ -77,11 +77,14 @@ final class RowLoader<R> {
         final CompletableFuture<Loaded> result = new CompletableFuture<>();
         boolean isWanted;
         boolean isRetry = true;
+
+        @Nullable
+        Slot slot;
     }
 
-    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states, long heapShare) {
+    RowLoader(ViewDefinition<R> view, ViewHost host, CommittedStates states, LoadBudget budget) {
         this.view = view;
-        this.heapShare = heapShare;
+        this.budget = budget;
         this.host = host;
         this.states = states;
         this.threads = host.loadThreads(view.name());
@@ -92,25 +95,28 @@ final class RowLoader<R> {
      * take turns, so a blocked function holds one thread however many queries include its entity.
      *
      * @param isRetry whether the entity is not known to have changed since its last load
+     * @param slot learns when the load waits for the store; null for a query, which is a request and needs none
      */
-    CompletableFuture<Loaded> load(String entityId, boolean isRetry) {
+    CompletableFuture<Loaded> load(String entityId, boolean isRetry, @Nullable Slot slot) {
         CompletableFuture<Loaded> result;
         synchronized (this) {
             Queued next = nextLoads.get(entityId);
             if (next != null) {
                 next.isRetry &= isRetry;
                 next.isWanted = true;
+                next.slot = slot == null ? next.slot : slot;
                 return next.result.copy();
             }
             nextLoads.put(entityId, new Queued());
             result = new CompletableFuture<>();
         }
-        runAndContinue(entityId, isRetry, result);
+        runAndContinue(entityId, isRetry, slot, result);
         return result;
     }
 
-    private void runAndContinue(String entityId, boolean isRetry, CompletableFuture<Loaded> result) {
-        CompletableFuture<?> unused = run(entityId, isRetry).thenAccept(loaded -> {
+    private void runAndContinue(
+            String entityId, boolean isRetry, @Nullable Slot slot, CompletableFuture<Loaded> result) {
+        CompletableFuture<?> unused = run(entityId, isRetry, slot).thenAccept(loaded -> {
             Queued next;
             synchronized (this) {
                 next = Objects.requireNonNull(nextLoads.remove(entityId));
@@ -119,18 +125,18 @@ final class RowLoader<R> {
                 }
             }
             if (next.isWanted) {
-                runAndContinue(entityId, next.isRetry, next.result);
+                runAndContinue(entityId, next.isRetry, next.slot, next.result);
             }
             result.complete(loaded);
         });
     }
 
-    private CompletableFuture<Loaded> run(String entityId, boolean isRetry) {
+    private CompletableFuture<Loaded> run(String entityId, boolean isRetry, @Nullable Slot slot) {
         if (countAbandoned(entityId, 0) >= (isRetry ? 1 : MAX_ABANDONED_PER_ENTITY)) {
             return CompletableFuture.completedFuture(
                     Loaded.unread(new Failure("An earlier attempt to compute the row is still blocked", null, false)));
         }
-        Call call = new Call(entityId);
+        Call call = new Call(entityId, slot);
         try {
             threads.execute(call);
         } catch (RejectedExecutionException exhausted) {
@@ -151,14 +157,18 @@ final class RowLoader<R> {
         });
     }
 
+    LoadBudget budget() {
+        return budget;
+    }
+
     /** Returns how many loads should run at a time, judging by the recent states and their pages of events. */
     synchronized int maxRunningLoads() {
-        long fitting = recentStateBytes == 0 ? 0 : heapShare / recentStateBytes;
-        return (int) Math.max(MIN_RUNNING_LOADS, Math.min(MAX_RUNNING_LOADS, fitting));
+        long fitting = recentStateBytes == 0 ? 0 : budget.heapBytes() / recentStateBytes;
+        return (int) Math.max(MIN_RUNNING_LOADS, Math.min(budget.maxLoads(), fitting));
     }
 
     private synchronized void onStateRead(long heapBytes) {
-        recentStateBytes = Math.max(Math.min(heapBytes, heapShare), recentStateBytes - recentStateBytes / 8);
+        recentStateBytes = Math.max(Math.min(heapBytes, budget.heapBytes()), recentStateBytes - recentStateBytes / 8);
     }
 
     /** Drops what is kept about an entity, because it has been erased. */
@@ -171,9 +181,9 @@ final class RowLoader<R> {
         Committed committed;
         try {
             committed = states.read(
-                    entityId, new MarkingSource(host.source(), call::onRead), takeReplay(entityId), call::onReplaced);
+                    entityId, new MarkingSource(host.source(), call), takeReplay(entityId), call::onReplaced);
         } catch (MarkingSource.StoreFailedException failed) {
-            onStateRead(heapShare); // The loads themselves may be overwhelming the store.
+            onStateRead(budget.heapBytes()); // The loads themselves may be overwhelming the store.
             return call.unread(
                     new Failure("Failed to read the store: " + failed.getMessage(), failed.getCause(), true));
         } catch (Throwable thrown) { // Constructors, upcasts and apply are user code.
@@ -217,12 +227,12 @@ final class RowLoader<R> {
 
     private synchronized void keepReplay(String entityId, Cached cached) {
         forget(entityId);
-        if (cached.bytes() > heapShare / 2) {
+        if (cached.bytes() > budget.heapBytes() / 2) {
             return;
         }
         replays.put(entityId, cached);
         cachedBytes += cached.bytes();
-        for (Iterator<Cached> oldest = replays.values().iterator(); cachedBytes > heapShare; oldest.remove()) {
+        for (Iterator<Cached> oldest = replays.values().iterator(); cachedBytes > budget.heapBytes(); oldest.remove()) {
             cachedBytes -= oldest.next().bytes();
         }
     }
@@ -237,9 +247,10 @@ final class RowLoader<R> {
         return count;
     }
 
-    private final class Call implements Runnable {
+    private final class Call implements Runnable, MarkingSource.Listener {
         final CompletableFuture<Loaded> result = new CompletableFuture<>();
         private final String entityId;
+        private final @Nullable Slot slot;
         private @Nullable Thread thread;
         private boolean isAbandoned;
         private volatile long lastReadNanos = host.platform().nanoTime();
@@ -250,8 +261,9 @@ final class RowLoader<R> {
         /** Rows below this version are known to be outdated, and may show erased data. */
         private long firstCurrentVersion;
 
-        Call(String entityId) {
+        Call(String entityId, @Nullable Slot slot) {
             this.entityId = entityId;
+            this.slot = slot;
         }
 
         @Override
@@ -273,9 +285,20 @@ final class RowLoader<R> {
             result.complete(loaded);
         }
 
-        void onRead(long bytesOfEvent) {
+        @Override
+        public void onWaiting() {
+            if (slot != null) {
+                slot.setReading(true);
+            }
+        }
+
+        @Override
+        public void onRead(long bytesOfEvent) {
             eventBytes += bytesOfEvent;
             lastReadNanos = host.platform().nanoTime();
+            if (slot != null) {
+                slot.setReading(false);
+            }
         }
 
         synchronized void onReplaced(long version) {

@@ -10,11 +10,15 @@ import dev.muster.persistence.view.ViewStore.Problem;
 import dev.muster.persistence.view.ViewStore.Progress;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.persistence.view.ViewStore.Table;
+import dev.muster.runtime.view.ChangeQueue.Lane;
 import dev.muster.runtime.view.ChangeQueue.Load;
+import dev.muster.runtime.view.LoadLimiter.Slot;
 import dev.muster.runtime.view.RowLoader.Loaded;
 import dev.muster.sharding.bridge.CommittedStates;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,14 +49,19 @@ import org.slf4j.Logger;
 final class TableFiller {
     private static final Logger LOG = OneLineLogger.of(TableFiller.class);
 
-    /** Loads that take longer than {@link #SLOW_LOAD} do not count toward this limit. */
-    private static final int MAX_RECENT_LOADS = 32;
-
-    private static final Duration SLOW_LOAD = Duration.ofMillis(100);
     private static final int MAX_WAITING_LOADS = 2000;
     private static final int MAX_UNWRITTEN_ROWS = 1000;
     private static final int IDS_PER_PAGE = 200;
-    private static final int MAX_POLLED_ENTITIES = 200;
+
+    /** Above this number, {@link #UNLISTED} is stored instead of the polled ids, and the next filler scans for them. */
+    private static final int MAX_STORED_POLLED_IDS = 200;
+
+    private static final String UNLISTED = "";
+
+    /** Polls are this far apart on average, unless an entity would then wait longer than {@link #MAX_POLL_DELAY}. */
+    private static final Duration POLL_SPACING = Duration.ofMillis(50);
+
+    private static final Duration MAX_POLL_DELAY = Duration.ofSeconds(50);
     private static final Backoff RETRY_BACKOFF = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
     /** A new offset without any rows is stored only this often. */
@@ -74,6 +83,9 @@ final class TableFiller {
     /** The last loaded version of each entity that writes patches. */
     private final Map<String, Long> polledVersions = new LinkedHashMap<>();
 
+    /** The lanes that are waiting for a slot. */
+    private final Set<Lane> claimingLanes = EnumSet.noneOf(Lane.class);
+
     private final ChangeLog.Feed feed;
     private Table table;
 
@@ -91,11 +103,15 @@ final class TableFiller {
     /** Whether the store has failed since the pass began, which keeps a build from ending. */
     private boolean hasStoreFailed;
 
+    /** Whether an earlier filler has polled entities that this one has not found yet. */
+    private boolean lacksPolledIds;
+
+    private boolean isRescanning;
     private boolean isReadingFeed;
     private boolean isReadingPage;
     private boolean isCommitting;
     private boolean isCommitDue;
-    private boolean isSlowLoadCheckScheduled;
+
     private long lastCommitNanos;
     private long oldestUnwrittenMillis = Long.MAX_VALUE;
     private long oldestCommittingMillis = Long.MAX_VALUE;
@@ -124,6 +140,7 @@ final class TableFiller {
         this.hasStoreFailed = position.isScanning() && table.problemCount() > 0; // An earlier filler knew why.
         this.lastCommitNanos = host.platform().nanoTime();
         FillPosition.polledIdsOf(table.progress()).forEach(id -> polledVersions.put(id, 0L));
+        this.lacksPolledIds = polledVersions.remove(UNLISTED) != null;
         this.feed = host.changeLog().follow(name.entityType(), idSource, position.offset());
     }
 
@@ -165,20 +182,21 @@ final class TableFiller {
 
     /** Returns whether the table is ready, and contains every change that the feed has delivered. */
     synchronized boolean isIdle() {
-        return table.progress().isReady() && queue.isEmpty() && !isCommitting && !isReadingPage;
+        return table.progress().isReady() && queue.isEmpty() && !isCommitting && !isReadingPage && !lacksPolledIds;
     }
 
     /** Starts whatever can start. Every result ends with a call of this method. */
     private void advance() {
-        if (!isReadingFeed && queue.waitingCount() < MAX_WAITING_LOADS) {
+        if (!isReadingFeed && queue.waitingCount(Lane.CHANGES) < MAX_WAITING_LOADS) {
             isReadingFeed = true;
             run(feed::next, this::onChanges);
         }
-        if (!isReadingPage && queue.waitingCount() < IDS_PER_PAGE) {
+        if (!isReadingPage && queue.waitingCount(Lane.BACKGROUND) < IDS_PER_PAGE) {
             readNextPage();
         }
         if (unwrittenOutcomes.size() < MAX_UNWRITTEN_ROWS) {
-            startLoads();
+            claimSlot(Lane.CHANGES);
+            claimSlot(Lane.BACKGROUND);
         }
         if (!isCommitting) {
             commitIfNeeded();
@@ -199,12 +217,13 @@ final class TableFiller {
                         RowCodec.encodeAbsence(change.entityId(), states.versionOf(change.version())));
             }
         }
-        enqueue(ids, false, queued.withOffset(batch.offset()), oldestMillis);
+        queued = queued.withOffset(batch.offset());
+        queue.add(Lane.CHANGES, ids, false, queued, oldestMillis);
     }
 
-    private void enqueue(List<String> ids, boolean isRetry, FillPosition position, long changedAtMillis) {
+    private void addToPass(List<String> ids, boolean isRetry, FillPosition position) {
         queued = position;
-        queue.add(ids, isRetry, position, changedAtMillis);
+        queue.add(Lane.BACKGROUND, ids, isRetry, position, Long.MAX_VALUE);
     }
 
     private void readNextPage() {
@@ -221,7 +240,7 @@ final class TableFiller {
 
     private void onIds(IdPage page) {
         isReadingPage = false;
-        enqueue(page.ids(), false, queued.withScanCursor(page.next()), Long.MAX_VALUE);
+        addToPass(page.ids(), false, queued.withScanCursor(page.next()));
         if (page.next().isEmpty()) {
             finishPass(List.of());
         }
@@ -232,7 +251,7 @@ final class TableFiller {
         List<String> ids = problems.stream()
                 .map(problem -> RowCodec.decodeFailure(problem).entityId())
                 .toList();
-        enqueue(ids, true, queued, Long.MAX_VALUE);
+        addToPass(ids, true, queued);
         if (problems.size() < IDS_PER_PAGE) {
             lastRetriedId = new byte[0];
             finishPass(List.copyOf(polledVersions.keySet()));
@@ -243,14 +262,16 @@ final class TableFiller {
 
     private void finishPass(List<String> lastIds) {
         pass = Pass.FINISHING;
-        enqueue(lastIds, true, queued.withPassFinished(), Long.MAX_VALUE);
+        addToPass(lastIds, true, queued.withPassFinished());
     }
 
     private void onPassCommitted() {
         pass = Pass.NONE;
+        lacksPolledIds &= !isRescanning;
+        isRescanning = false;
         boolean mayImprove = table.problemCount() > 0 && hasStoreFailed;
         if (!queued.isReady() && !mayImprove) {
-            enqueue(List.of(), false, queued.asReady(), Long.MAX_VALUE);
+            addToPass(List.of(), false, queued.asReady());
         }
     }
 
@@ -258,27 +279,36 @@ final class TableFiller {
         if (pass != Pass.NONE) {
             return;
         }
-        if (table.problemCount() == 0 && polledVersions.isEmpty()) {
+        if (table.problemCount() == 0 && polledVersions.isEmpty() && !lacksPolledIds) {
             retryCount = 0;
             return;
         }
         pass = Pass.SCHEDULED;
-        after(RETRY_BACKOFF.delay(++retryCount), () -> {
-            pass = Pass.RETRYING;
+        Duration pollDelay = Collections.min(List.of(POLL_SPACING.multipliedBy(polledVersions.size()), MAX_POLL_DELAY));
+        after(Collections.max(List.of(RETRY_BACKOFF.delay(++retryCount), pollDelay)), () -> {
+            isRescanning = lacksPolledIds && queued.isReady();
+            pass = isRescanning ? Pass.SCANNING : Pass.RETRYING;
+            queued = isRescanning ? queued.withScanRestarted() : queued;
             hasStoreFailed = false;
         });
     }
 
-    private void startLoads() {
-        long nowNanos = host.platform().nanoTime();
-        for (Load load :
-                queue.start(nowNanos, nowNanos - SLOW_LOAD.toNanos(), MAX_RECENT_LOADS, loader.maxRunningLoads())) {
-            run(() -> loader.load(load.entityId, load.isRetry), result -> onLoaded(load, result));
+    private void claimSlot(Lane lane) {
+        if (queue.canStart(lane, loader.maxRunningLoads()) && claimingLanes.add(lane)) {
+            loader.budget().limiterOf(lane).claim(host, slot -> startLoad(lane, slot));
         }
-        if (queue.waitingCount() > 0 && !isSlowLoadCheckScheduled) {
-            isSlowLoadCheckScheduled = true;
-            after(SLOW_LOAD, () -> isSlowLoadCheckScheduled = false);
+    }
+
+    private synchronized void startLoad(Lane lane, Slot slot) {
+        claimingLanes.remove(lane);
+        Load load = ended.isDone() ? null : queue.start(lane, loader.maxRunningLoads());
+        if (load == null) {
+            slot.release();
+            return;
         }
+        resume(() -> run(
+                () -> loader.load(load.entityId, load.isRetry, slot).whenComplete((result, failure) -> slot.release()),
+                result -> onLoaded(load, result)));
     }
 
     private void onLoaded(Load load, Loaded result) {
@@ -286,6 +316,14 @@ final class TableFiller {
         String id = load.entityId;
         Row row = result.row();
         RowLoader.Failure failure = result.failure();
+        if (row != null
+                && failure == null
+                && table.problemCount() == 0
+                && !isCommitting
+                && !unwrittenOutcomes.containsKey(id)
+                && Long.valueOf(row.version()).equals(polledVersions.get(id))) {
+            return; // Writing the same row again would make every watch read its page.
+        }
         if (row != null) {
             addRow(id, row);
         }
@@ -293,29 +331,22 @@ final class TableFiller {
             hasStoreFailed |= failure.isTemporary();
             counters.onFailure(host.platform().nanoTime(), () -> logFailure(id, failure));
         }
-        Optional<String> reason = Optional.ofNullable(failure).map(RowLoader.Failure::reason);
-        if (!result.isUnread() && !updatePolling(id, result)) {
-            reason = reason.or(() -> Optional.of("The row may be outdated, because more than " + MAX_POLLED_ENTITIES
-                    + " workflows of the type are in large fan-outs"));
+        if (!result.isUnread()) {
+            updatePolling(id, result);
         }
-        unwrittenOutcomes.put(id, reason);
+        unwrittenOutcomes.put(id, Optional.ofNullable(failure).map(RowLoader.Failure::reason));
     }
 
-    /** Returns false if the entity needs to be polled, and there is no room for it. */
-    private boolean updatePolling(String id, Loaded result) {
+    private void updatePolling(String id, Loaded result) {
         Row row = result.row();
         if (!result.isPatched() || row == null) {
             polledVersions.remove(id);
-            return true;
-        }
-        if (polledVersions.size() >= MAX_POLLED_ENTITIES && !polledVersions.containsKey(id)) {
-            return false;
+            return;
         }
         Long previous = polledVersions.put(id, row.version());
         if ((previous == null || previous != row.version()) && queued.isReady()) {
             retryCount = 0;
         }
-        return true;
     }
 
     private void logFailure(String id, RowLoader.Failure failure) {
@@ -335,7 +366,10 @@ final class TableFiller {
         loaded = queue.takePassed().orElse(loaded);
         FillPosition position = loaded;
         Progress stored = table.progress();
-        Progress progress = position.toProgress(polledVersions.keySet());
+        Progress progress = position.toProgress(
+                lacksPolledIds || polledVersions.size() > MAX_STORED_POLLED_IDS
+                        ? List.of(UNLISTED)
+                        : polledVersions.keySet());
         boolean isOffsetDue = host.platform().nanoTime() - lastCommitNanos >= IDLE_COMMIT_NANOS;
         Progress compared =
                 isOffsetDue ? progress : new Progress(stored.offset(), progress.scanPosition(), progress.isReady());

@@ -5,15 +5,12 @@ import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.sharding.bridge.CommittedStates;
-import dev.muster.sharding.foundation.threads.Platform;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** What views need from the node that runs them, which is a real node or a simulated one. */
-interface ViewHost {
-    Platform platform();
+interface ViewHost extends LoadLimiter.Host {
 
     ViewStore store();
 
@@ -26,17 +23,11 @@ interface ViewHost {
 
     CompletableFuture<IdPage> listIds(String entityType, IdSource source, Optional<String> cursor, int limit);
 
-    /** Runs Muster's own short tasks. */
-    Executor executor();
-
     /** Runs the loads of one view, which block. It may reject a task if too many are running. */
     Executor loadThreads(String view);
 
     /** Runs the application's callbacks and subscribers, which may block. */
     Executor callbackThreads();
-
-    /** Runs a task on the {@link #executor} after a delay, unless the node has stopped by then. */
-    void schedule(Duration delay, Runnable task);
 
     /** Completes, on the {@link #executor}, when it is worth reading a table again. */
     CompletableFuture<?> whenMayHaveChanged(ViewStore.Table seen);

@@ -37,13 +37,14 @@ final class ViewJanitor {
     }
 
     /**
-     * Deletes the undeclared tables of entity types that are being written, without waiting for a round. A rollback
-     * would otherwise present their outdated rows as complete. Also purges the tables that were retired for a rebuild.
+     * Deletes the complete, undeclared tables of entity types that are being written, without waiting for a round. A
+     * rollback would otherwise serve their outdated rows. A build is left alone, because its node may only be restarting.
+     * Also purges the tables that were retired for a rebuild.
      */
     CompletableFuture<?> deleteOutdated(Predicate<TableName> isDeclared, Set<String> hostedTypes) {
         return store.listTables().thenCompose(tables -> {
             CompletableFuture<?>[] retired = tables.stream()
-                    .filter(this::isOurs)
+                    .filter(table -> isOurs(table) && table.progress().isReady())
                     .filter(table ->
                             hostedTypes.contains(nameOf(table).entityType()) && !isDeclared.test(nameOf(table)))
                     .map(this::retire)

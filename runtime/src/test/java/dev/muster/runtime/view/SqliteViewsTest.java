@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.locks.LockSupport;
@@ -50,6 +51,43 @@ class SqliteViewsTest extends NodeViewsContract {
         protected Long apply(Long total, Added added) {
             LockSupport.parkNanos(timeToApply.toNanos());
             return total + 1;
+        }
+    }
+
+    /** The function is so slow that the changes alone are more than the view can load. */
+    @Test
+    void a_build_ends_while_writes_outrun_the_view() {
+        try (Node node = builder().start()) {
+            IntStream.range(0, 500)
+                    .mapToObj(n -> node.entity(Lot.class, "old " + n)
+                            .ask(new Lot.Offer("ann", 1))
+                            .toCompletableFuture())
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        View<Lot.State> view = View.ofEvents("lots", Lot.class, Lot.State.class, (id, lot) -> {
+                    LockSupport.parkNanos(id.startsWith("new") ? 200_000_000 : 0);
+                    return Optional.of(lot);
+                })
+                .index(Lot.State::seller);
+        try (Node node = builder().view(view).start()) {
+            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
+                IntStream.range(0, 600)
+                        .mapToObj(n -> node.entity(Lot.class, "new " + n)
+                                .ask(new Lot.Offer("bob", 1))
+                                .toCompletableFuture())
+                        .toList()
+                        .forEach(CompletableFuture::join);
+                return node.readiness().faults().isEmpty();
+            });
+
+            assertThat(node.view(view)
+                            .where(Lot.State::seller)
+                            .is("ann")
+                            .count()
+                            .toCompletableFuture()
+                            .join())
+                    .isEqualTo(500);
         }
     }
 

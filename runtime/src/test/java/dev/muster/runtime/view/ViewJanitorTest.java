@@ -46,10 +46,30 @@ class ViewJanitorTest {
     @Test
     void a_table_whose_entities_are_hosted_is_deleted_at_once() {
         open(CURRENT, FORMER, new TableName("lots", "01", "Lot", "ours"));
+        store.listTables()
+                .join()
+                .forEach(table -> store.commit(
+                                table.id(),
+                                table.step(),
+                                new ViewStore.Progress("", ">", true),
+                                List.of(),
+                                List.of(),
+                                List.of())
+                        .join());
 
         janitor.deleteOutdated(CURRENT::equals, Set.of("Lot")).join();
 
         assertThat(tables()).containsExactlyInAnyOrder(CURRENT, FORMER);
+    }
+
+    @Test
+    void a_build_survives_the_restart_of_its_only_node() {
+        open(CURRENT);
+
+        janitor.deleteOutdated(table -> false, Set.of("Lot")).join();
+        janitor.runRound(table -> false).join();
+
+        assertThat(tables()).containsExactly(CURRENT);
     }
 
     @Test

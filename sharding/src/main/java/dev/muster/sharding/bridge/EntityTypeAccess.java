@@ -6,6 +6,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -33,4 +34,7 @@ public abstract class EntityTypeAccess {
 
     /** Creates the request that makes a step or branch of any workflow ask its rate limit again. */
     public abstract Request<?, ?> createLimitWakeup(String tag);
+
+    /** Creates the request that asks any workflow what its repairs would do. */
+    public abstract Request<?, RepairPreview> createRepairPreview();
 }

@@ -18,6 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -34,7 +37,7 @@ public final class RateLimitSetup {
     public static List<EntityType<?>> withLimiter(List<EntityType<?>> hosted) {
         List<EntityType<?>> types = new ArrayList<>(hosted);
         if (hosted.stream().noneMatch(type -> type.type() == RateLimiter.class)
-                && hosted.stream().anyMatch(RateLimitSetup::declaresLimit)) {
+                && hosted.stream().anyMatch(type -> !limitsOf(type).isEmpty())) {
             // Only an active limiter counts quiet time. A reminder would make a release without the type refuse to
             // start.
             types.add(new EntityType<>(
@@ -45,13 +48,14 @@ public final class RateLimitSetup {
         return types;
     }
 
-    private static boolean declaresLimit(EntityType<?> type) {
+    private static List<RateLimit> limitsOf(EntityType<?> type) {
         try {
             return Workflow.class.isAssignableFrom(type.type())
-                    && type.factory().get() instanceof Workflow<?, ?> workflow
-                    && !EntityTypeAccess.get().definitionOf(workflow).limits().isEmpty();
+                            && type.factory().get() instanceof Workflow<?, ?> workflow
+                    ? List.copyOf(EntityTypeAccess.get().definitionOf(workflow).limits())
+                    : List.of();
         } catch (Exception failure) { // TypeProtocols runs the constructor too, and reports its failure.
-            return false;
+            return List.of();
         }
     }
 
@@ -73,5 +77,17 @@ public final class RateLimitSetup {
     private static <E extends Entity<E>> void wake(References references, EntityType<E> type, String id, String tag) {
         references.entity(type.type(), id).tell((Request<E, ?>)
                 EntityTypeAccess.get().createLimitWakeup(tag));
+    }
+
+    /** Returns the names of the limits that the workflows among these types declare. */
+    public static SortedSet<String> limitNames(List<EntityType<?>> types) {
+        SortedSet<String> names = new TreeSet<>();
+        types.forEach(type -> limitsOf(type).forEach(limit -> names.add(limit.name())));
+        return names;
+    }
+
+    /** Ends the pause of a limit, and completes with whether it had one. */
+    public static CompletionStage<Boolean> resume(References references, String limitName, Duration timeout) {
+        return references.entity(RateLimiter.class, limitName).ask(new RateLimiter.Resume(), timeout);
     }
 }

@@ -33,13 +33,21 @@ public final class Permit {
 
     /** Returns whether the call may start now. Call this immediately before the call, on its thread. */
     public boolean tryUse() {
-        if (isReported.get() || limits.nanoTime() - deadlineNanos >= 0) {
-            limits.countersOf(limit.name()).expiredPermits.increment();
-            giveBack();
+        if (giveBackIfExpired()) {
             return false;
         }
         limits.countersOf(limit.name()).calls.increment();
         return true;
+    }
+
+    /** Gives the permit back if it can no longer be used, and returns whether that is so. */
+    public boolean giveBackIfExpired() {
+        boolean isExpired = isReported.get() || limits.nanoTime() - deadlineNanos >= 0;
+        if (isExpired) {
+            limits.countersOf(limit.name()).expiredPermits.increment();
+            giveBack();
+        }
+        return isExpired;
     }
 
     /** Runs a task soon after the permit has expired, whether or not it has been used. */

@@ -1,20 +1,26 @@
 package dev.muster.sharding.limit;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that wait for one rate limit, oldest first. Only those that are about to get a permit have a request open.
+ * The calls that wait for one rate limit, in the order of {@link QueueOrder}. Only those that are about to get a permit have a request open.
  * The others sleep, so a long queue costs neither messages nor active workflows.
  *
  * <pre>
@@ -27,7 +33,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>The queue is only in memory. A sleeping workflow has stored a reminder for a little after its expected turn, so it
  * asks again by itself if the queue or its wake-up is lost. When calls leave the queue, those whose reminders have
- * become far too late are woken to store earlier ones. A call's place depends only on its age, so one that returns
+ * become far too late are woken to store earlier ones. A call's place does not depend on when it asks, so one that returns
  * late, or to a new owner, goes ahead of younger calls even if those have been woken already.
  *
  * <p>Every request names the rate that its release declares. Each rate has a {@link RateWindow}, and a permit must
@@ -50,6 +56,8 @@ final class PermitQueue {
     /** How long after its expected turn a call asks again if nothing has woken it. */
     private static final long REMINDER_SLACK_NANOS = Duration.ofSeconds(5).toNanos();
 
+    private static final long LONG_SLEEP_NANOS = Duration.ofSeconds(20).toNanos();
+
     private static final int MAX_AWAKE = 10_000;
 
     /**
@@ -63,15 +71,18 @@ final class PermitQueue {
 
     private static final long MAX_CHECKPOINT_NANOS = Duration.ofMinutes(10).toNanos();
 
-    private static final Comparator<Entry> OLDEST_FIRST =
-            Comparator.<Entry>comparingLong(entry -> entry.sinceMillis).thenComparingLong(entry -> entry.number);
+    private static final Comparator<Entry> BY_PLACE = Comparator.<Entry, QueueOrder.Place>comparing(
+                    entry -> entry.place, QueueOrder.Place.ORDER)
+            .thenComparingLong(entry -> entry.number);
 
     private final Map<Rate, RateWindow> windows = new LinkedHashMap<>();
     private final Map<String, Entry> entries = new HashMap<>();
     private final Map<String, Integer> countsByType = new HashMap<>();
-    private final RankedSet<Entry> places = new RankedSet<>(OLDEST_FIRST);
-    private final NavigableSet<Entry> asleep = new TreeSet<>(OLDEST_FIRST);
-    private final NavigableSet<Entry> held = new TreeSet<>(OLDEST_FIRST);
+    private final Map<Long, Set<Entry>> entriesByRun = new HashMap<>();
+    private final QueueOrder order = new QueueOrder();
+    private final RankedSet<Entry> places = new RankedSet<>(BY_PLACE);
+    private final NavigableSet<Entry> asleep = new TreeSet<>(BY_PLACE);
+    private final NavigableSet<Entry> held = new TreeSet<>(BY_PLACE);
 
     /** When each held or woken call times out, earliest first. */
     private final Map<Entry, Long> awakeDeadlines = new LinkedHashMap<>();
@@ -99,15 +110,20 @@ final class PermitQueue {
 
     private static final class Entry {
         private final Waiter waiter;
+        private final @Nullable WorkflowOrigin origin;
         private final long sinceMillis;
         private final long number;
+        private QueueOrder.Place place;
         private String permitId = "";
         private long reminderNanos;
 
-        private Entry(Waiter waiter, long sinceMillis, long number) {
+        private Entry(
+                Waiter waiter, @Nullable WorkflowOrigin origin, long sinceMillis, long number, QueueOrder.Place place) {
             this.waiter = waiter;
+            this.origin = origin;
             this.sinceMillis = sinceMillis;
             this.number = number;
+            this.place = place;
         }
     }
 
@@ -130,7 +146,7 @@ final class PermitQueue {
     }
 
     /** Queues a call, or renews its request. The result is empty if the request is held, and otherwise its answer. */
-    List<Output> request(long nowNanos, Waiter waiter, Rate rate, String permitId) {
+    List<Output> request(long nowNanos, Waiter waiter, @Nullable WorkflowOrigin origin, Rate rate, String permitId) {
         if (!windows.containsKey(rate) && windows.size() >= MAX_RATES) {
             return List.of(new Sleep(waiter, Duration.ofMinutes(1).toNanos()));
         }
@@ -143,9 +159,16 @@ final class PermitQueue {
         if (entries.size() >= MAX_QUEUED) {
             return List.of(new Sleep(waiter, reminderDelayNanos(nowNanos, entries.size())));
         }
-        Entry entry = earlier == null
-                ? new Entry(waiter, waiter.sinceMillis(), entryCount++)
-                : new Entry(waiter, earlier.sinceMillis, earlier.number);
+        long sinceMillis = earlier == null ? waiter.sinceMillis() : earlier.sinceMillis;
+        Entry entry = new Entry(
+                waiter,
+                origin,
+                sinceMillis,
+                earlier == null ? entryCount++ : earlier.number,
+                order.placeOf(nowNanos, sinceMillis, origin));
+        if (origin != null) {
+            entriesByRun.computeIfAbsent(origin.run(), run -> new HashSet<>(2)).add(entry);
+        }
         entries.put(waiter.key(), entry);
         countsByType.merge(waiter.type(), 1, Integer::sum);
         places.add(entry);
@@ -161,13 +184,31 @@ final class PermitQueue {
     }
 
     /** Removes a call that no longer needs a permit. */
-    void leave(String key) {
-        if (remove(key)) {
-            gainedNanos = Math.min(gainedNanos + intervalNanos(), REVIEW_NANOS);
+    void leave(long nowNanos, long nowMillis, String key) {
+        Entry entry = entries.get(key);
+        if (entry == null) {
+            return;
+        }
+        remove(key);
+        gainedNanos = Math.min(gainedNanos + intervalNanos(), REVIEW_NANOS);
+        if (entry.origin != null && order.onLeft(nowNanos, nowMillis, entry.origin)) {
+            reorder(nowNanos, entries.values());
         }
     }
 
-    private boolean remove(String key) {
+    private void reorder(long nowNanos, Collection<Entry> affected) {
+        for (Entry entry : affected) {
+            places.remove(entry);
+            NavigableSet<Entry> group = asleep.remove(entry) ? asleep : held.remove(entry) ? held : null;
+            entry.place = order.placeOf(nowNanos, entry.sinceMillis, entry.origin);
+            places.add(entry);
+            if (group != null) {
+                group.add(entry);
+            }
+        }
+    }
+
+    private void remove(String key) {
         Entry entry = entries.remove(key);
         if (entry != null) {
             countsByType.computeIfPresent(entry.waiter.type(), (type, count) -> count == 1 ? null : count - 1);
@@ -175,8 +216,11 @@ final class PermitQueue {
             asleep.remove(entry);
             held.remove(entry);
             awakeDeadlines.remove(entry);
+            if (entry.origin != null) {
+                entriesByRun.computeIfPresent(
+                        entry.origin.run(), (run, others) -> others.remove(entry) && others.isEmpty() ? null : others);
+            }
         }
-        return entry != null;
     }
 
     /** Ends a permit. One that has settled already, or that a former owner granted, is ignored. */
@@ -196,6 +240,20 @@ final class PermitQueue {
         boolean isLonger = nowNanos + durationNanos > Math.max(nowNanos, pausedUntilNanos);
         pausedUntilNanos = Math.max(pausedUntilNanos, nowNanos + durationNanos);
         return isLonger;
+    }
+
+    /** Ends the pause, and returns whether there was one. */
+    boolean resume(long nowNanos) {
+        boolean wasPaused = pausedUntilNanos > nowNanos;
+        pausedUntilNanos = 0;
+        return wasPaused;
+    }
+
+    /** Returns the calls that sleep, in their order, or none if all of them would soon ask again by themselves. */
+    Stream<Waiter> longSleepers(long nowNanos) {
+        return turnNanos(nowNanos, entries.size()) - nowNanos < LONG_SLEEP_NANOS
+                ? Stream.empty()
+                : asleep.stream().map(entry -> entry.waiter);
     }
 
     /**
@@ -297,6 +355,9 @@ final class PermitQueue {
     private void grant(long nowNanos, Entry entry, List<Output> outputs) {
         long requestNanos = awakeDeadlines.getOrDefault(entry, 0L) - MAX_HOLD_NANOS;
         remove(entry.waiter.key());
+        if (entry.origin != null && order.onTurn(nowNanos, entry.origin)) {
+            reorder(nowNanos, entriesByRun.getOrDefault(entry.origin.run(), Set.of()));
+        }
         lastPermitId = entry.permitId;
         openPermits.remove(entry.permitId); // Keeps the order if a request was delivered twice.
         openPermits.put(entry.permitId, nowNanos);
@@ -320,10 +381,10 @@ final class PermitQueue {
     private long nextWakeNanos(long nowNanos) {
         return asleep.isEmpty() || awakeDeadlines.size() >= MAX_AWAKE
                 ? Long.MAX_VALUE
-                : nextWakeNanos(turnNanos(nowNanos, 0), awakeDeadlines.size() * intervalNanos());
+                : nextWakeNanos(turnNanos(nowNanos, 0), places.countBefore(asleep.first()) * intervalNanos());
     }
 
-    /** While the woken calls fill the lead time, the next wake-up follows a grant or a timeout, and not the clock. */
+    /** While the calls ahead fill the lead time, the next wake-up follows a grant or a timeout, and not the clock. */
     private static long nextWakeNanos(long firstTurnNanos, long awakeNanos) {
         return awakeNanos > LEAD_NANOS ? Long.MAX_VALUE : firstTurnNanos + awakeNanos - LEAD_NANOS;
     }

@@ -7,8 +7,11 @@ import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.behavior.EnvironmentUser;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,13 +21,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entity that runs the {@link PermitQueue} of one rate limit, whose name is its id. It writes for a pause, when a
- * rate comes into use or becomes obsolete, and around a checkpoint of a quiet limit. A busy limit does not write.
+ * rate comes into use or becomes obsolete, around a checkpoint of a quiet limit, and every few seconds while
+ * workflows join a long queue. A permit costs no write.
  */
 @Wire(RateLimiter.TYPE_NAME)
 public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.State> implements EnvironmentUser {
     public static final String TYPE_NAME = "muster-rate-limit";
 
     private static final String TIMER = "advance";
+    private static final String SLEEPERS_TIMER = "sleepers";
+    private static final Duration FIRST_STORE_DELAY = Duration.ofSeconds(1);
+    private static final Duration STORE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration RECALL_INTERVAL = Duration.ofMillis(100);
+    private static final int RECALLS_PER_INTERVAL = 10;
 
     /** The requests that the queue holds, by the key of their call. */
     private final Map<String, Waiting<Answer>> heldRequests = new HashMap<>();
@@ -38,19 +47,41 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     private PermitQueue queue = new PermitQueue(List.of());
     private long originNanos;
 
+    /** The workflows that a former owner has stored, and that this one has yet to wake. */
+    private Iterator<Sleepers.Name> unrecalled = Collections.emptyIterator();
+
+    private boolean isTendingSleepers;
+
     /**
      * The stored state. The component names are part of the storage format.
      *
      * @param rates the rates under which recent calls may have been made; empty if the limit has been idle
      * @param pausedUntilMillis the end of the latest pause, in epoch milliseconds
      * @param pauseMillis its length, which bounds what a new owner with a slower clock takes over
+     * @param sleepers null unless the queue is long
      */
     @Wire("RateLimit.State")
-    record State(List<StoredRate> rates, long pausedUntilMillis, long pauseMillis) {}
+    record State(
+            List<StoredRate> rates,
+            long pausedUntilMillis,
+            long pauseMillis,
+            @Nullable Sleepers sleepers) {
+        State withPause(long untilMillis, long millis) {
+            return new State(rates, untilMillis, millis, sleepers);
+        }
+    }
 
     /** Asks for a permit, whose id the caller chooses. */
     @Wire("Acquire")
-    record Acquire(Waiter waiter, Rate rate, String permitId) implements Request<RateLimiter, Answer> {}
+    record Acquire(
+            Waiter waiter,
+            Rate rate,
+            String permitId,
+            @Nullable WorkflowOrigin origin) implements Request<RateLimiter, Answer> {
+        Acquire withoutOrigin() {
+            return new Acquire(waiter, rate, permitId, null);
+        }
+    }
 
     /**
      * The reply to {@link Acquire}.
@@ -71,6 +102,13 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     @Wire("Pause")
     record Pause(long millis) implements Request<RateLimiter, Void> {}
 
+    /** Ends a pause. The reply is whether there was one. */
+    @Wire("Resume")
+    public record Resume() implements Request<RateLimiter, Boolean> {}
+
+    @Wire("TendSleepers")
+    record TendSleepers() implements Request<RateLimiter, Void> {}
+
     /** Asks for the wake-ups of a type of workflow that the owner lacks. */
     @Wire("Collect")
     record Collect(String type) implements Request<RateLimiter, WakeupRelay.Batch> {}
@@ -82,18 +120,23 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     record Advance() implements Request<RateLimiter, Void> {}
 
     public RateLimiter() {
-        super(new State(List.of(), 0, 0));
+        super(new State(List.of(), 0, 0, null));
         on(Acquire.class, this::onAcquire);
         on(Report.class, report -> {
             queue.report(nowNanos(), report.permitId(), report.isUsed());
             return advanceOrStoreRates();
         });
         on(Leave.class, leave -> {
-            queue.leave(leave.key());
+            queue.leave(nowNanos(), now().toEpochMilli(), leave.key());
             dismissRequest(leave.key());
             return advanceOrStoreRates();
         });
         on(Pause.class, this::onPause);
+        on(Resume.class, resume -> {
+            advanceSoon();
+            return queue.resume(nowNanos()) ? save(state().withPause(0, 0)).thenReply(stored -> true) : reply(false);
+        });
+        on(TendSleepers.class, tend -> unrecalled.hasNext() ? recallSleepers() : storeSleepers());
         on(Collect.class, collect -> {
             WakeupRelay relay = relayOf(collect.type());
             flushAfter(relay.hasPending() ? 0 : PermitQueue.MAX_HOLD_NANOS, collect.type());
@@ -121,6 +164,10 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
         long remainingMillis = state().pausedUntilMillis() - now().toEpochMilli();
         queue.pause(0, TimeUnit.MILLISECONDS.toNanos(Math.min(Math.max(0, remainingMillis), state().pauseMillis())));
         advanceSoon();
+        unrecalled = storedSleepers().workflows().iterator();
+        if (unrecalled.hasNext()) {
+            tendSleepersAfter(Duration.ZERO);
+        }
     }
 
     @Override
@@ -131,7 +178,8 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     private Effect<Answer> onAcquire(Acquire acquire) {
         String key = acquire.waiter().key();
         dismissRequest(key);
-        Answer answer = perform(queue.request(nowNanos(), acquire.waiter(), acquire.rate(), acquire.permitId()), key);
+        Answer answer = perform(
+                queue.request(nowNanos(), acquire.waiter(), acquire.origin(), acquire.rate(), acquire.permitId()), key);
         if (answer == null && areRatesStored()) {
             answer = advance(key);
         } else {
@@ -146,8 +194,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             return done();
         }
         advanceSoon();
-        return save(new State(state().rates(), now().toEpochMilli() + millis, millis))
-                .thenDone();
+        return save(state().withPause(now().toEpochMilli() + millis, millis)).thenDone();
     }
 
     /** A new owner learns only from the stored rates that it has to wait, so no permit is granted before the write. */
@@ -157,8 +204,41 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             return done();
         }
         advanceSoon();
-        return save(new State(queue.rates(), state().pausedUntilMillis(), state().pauseMillis()))
+        return save(new State(queue.rates(), state().pausedUntilMillis(), state().pauseMillis(), state().sleepers()))
                 .thenDone();
+    }
+
+    private Effect<Void> recallSleepers() {
+        for (int count = 0; count < RECALLS_PER_INTERVAL && unrecalled.hasNext(); count++) {
+            wake(unrecalled.next().toWaiter());
+        }
+        tendSleepersAfter(unrecalled.hasNext() ? RECALL_INTERVAL : STORE_INTERVAL);
+        return done();
+    }
+
+    private Effect<Void> storeSleepers() {
+        Sleepers current = Sleepers.of(queue.longSleepers(nowNanos()));
+        isTendingSleepers = false;
+        if (!current.workflows().isEmpty()) {
+            tendSleepersAfter(STORE_INTERVAL);
+        }
+        return current.shouldReplace(storedSleepers())
+                ? save(new State(
+                                state().rates(),
+                                state().pausedUntilMillis(),
+                                state().pauseMillis(),
+                                current.workflows().isEmpty() ? null : current))
+                        .thenDone()
+                : done();
+    }
+
+    private Sleepers storedSleepers() {
+        return Objects.requireNonNullElse(state().sleepers(), Sleepers.NONE);
+    }
+
+    private void tendSleepersAfter(Duration delay) {
+        isTendingSleepers = true;
+        timers().after(SLEEPERS_TIMER, delay, new TendSleepers());
     }
 
     private boolean areRatesStored() {
@@ -192,6 +272,9 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
                 answerHeldRequest(grant.key(), answer);
                 current = grant.key().equals(currentKey) ? answer : current;
             } else if (output instanceof PermitQueue.Sleep sleep) {
+                if (!isTendingSleepers) {
+                    tendSleepersAfter(FIRST_STORE_DELAY);
+                }
                 Waiter waiter = sleep.waiter();
                 Answer answer = new Answer(false, sleep.delayNanos(), !limits().canWake(waiter.type()));
                 answerHeldRequest(waiter.key(), answer);

@@ -4,8 +4,10 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +32,9 @@ public final class RateLimits {
 
     /** The time after which a call asks again if it has just missed its turn. */
     public static final Duration SHORT_SLEEP = Duration.ofSeconds(1);
+
+    /** The time after which a call asks again if it has stored no answer, as after a crash. */
+    public static final Duration MAX_ANSWER_TIME = Duration.ofSeconds(10);
 
     private static final Logger LOG = OneLineLogger.of(RateLimit.class);
     private static final Duration ASK_TIMEOUT = Duration.ofNanos(PermitQueue.MAX_HOLD_NANOS + Rate.VALIDITY_NANOS);
@@ -83,16 +88,26 @@ public final class RateLimits {
         this.stats = stats;
     }
 
-    /** Asks for a permit. The callback runs once, within a few seconds, on any thread. */
-    public void acquire(RateLimit limit, Waiter waiter, Consumer<Decision> callback) {
+    /**
+     * Asks for a permit. The callback runs once, within a few seconds, on any thread.
+     *
+     * @param waitingSinceMillis when this attempt began to wait
+     */
+    public void acquire(
+            RateLimit limit,
+            Waiter waiter,
+            WorkflowOrigin origin,
+            long waitingSinceMillis,
+            Consumer<Decision> callback) {
         // The request arrives after this time, so the time for which it is held gives a lower bound for the grant.
         long sentNanos = nanoTime();
         String permitId = waiter.key() + "@" + sentNanos;
-        ask(limit.name(), new RateLimiter.Acquire(waiter, Rate.of(limit), permitId))
+        RateLimiter.Acquire acquire = new RateLimiter.Acquire(waiter, Rate.of(limit), permitId, origin);
+        ask(limit.name(), isReadable(limit.name(), acquire) ? acquire : acquire.withoutOrigin())
                 .whenComplete((answer, failure) -> {
                     boolean wasFailing = countersOf(limit.name()).isFailing.getAndSet(failure != null);
                     if (failure != null) {
-                        callback.accept(onUnreachable(limit, waiter, failure, wasFailing));
+                        callback.accept(onUnreachable(limit, waitingSinceMillis, failure, wasFailing));
                     } else if (answer.isGranted()) {
                         callback.accept(new Decision(
                                 new Permit(this, limit, permitId, sentNanos + answer.nanos()), SHORT_SLEEP));
@@ -104,6 +119,16 @@ public final class RateLimits {
                         callback.accept(new Decision(null, Duration.ofNanos(answer.nanos())));
                     }
                 });
+    }
+
+    /** Earlier versions of Muster refuse a request with an origin. */
+    private boolean isReadable(String limitName, RateLimiter.Acquire acquire) {
+        try {
+            OutboxTarget limiter = OutboxTarget.of(limiters.apply(limitName));
+            return limiter.isReadable(acquire.waiter().type(), limiter.encodeRequest(acquire));
+        } catch (RuntimeException unsendable) { // The ask reports it.
+            return false;
+        }
     }
 
     /** After a failure, the next call that asks the limit starts the collector again. */
@@ -120,7 +145,7 @@ public final class RateLimits {
         });
     }
 
-    private Decision onUnreachable(RateLimit limit, Waiter waiter, Throwable failure, boolean wasFailing) {
+    private Decision onUnreachable(RateLimit limit, long waitingSinceMillis, Throwable failure, boolean wasFailing) {
         countersOf(limit.name()).failedRequests.increment();
         if (!wasFailing) {
             LOG.warn(
@@ -128,7 +153,7 @@ public final class RateLimits {
                     limit.name(),
                     PipeCalls.unwrapCause(failure).toString());
         }
-        long waitedMillis = platform.currentTimeMillis() - waiter.sinceMillis();
+        long waitedMillis = platform.currentTimeMillis() - waitingSinceMillis;
         return new Decision(
                 null, SHORT_SLEEP.plusMillis(Math.min(Math.max(0, waitedMillis / 4), MAX_UNREACHABLE_SLEEP_MILLIS)));
     }

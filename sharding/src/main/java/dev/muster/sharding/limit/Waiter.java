@@ -9,7 +9,7 @@ import dev.muster.sharding.Wire;
  * @param type the type of its workflow
  * @param id the id of its workflow
  * @param tag identifies the step or branch in the request that wakes the workflow
- * @param sinceMillis when the workflow reached the step or its last attempt failed, which decides the place in the queue
+ * @param sinceMillis when its work began, or when it had to queue anew, which decides the place in the queue
  */
 @Wire("RateLimit.Waiter")
 public record Waiter(String key, String type, String id, String tag, long sinceMillis) {}

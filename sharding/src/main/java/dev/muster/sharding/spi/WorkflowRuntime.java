@@ -48,6 +48,8 @@ public interface WorkflowRuntime<P> {
 
     WorkflowDetails details();
 
+    RepairPreview previewRepairs();
+
     /** Continues the current step after an activation. */
     void resume();
 
@@ -55,7 +57,7 @@ public interface WorkflowRuntime<P> {
 
     Effect<P> onRun(P plan);
 
-    Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth);
+    Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth, @Nullable WorkflowOrigin origin);
 
     Effect<WorkflowStatus> onAwaitEnd();
 

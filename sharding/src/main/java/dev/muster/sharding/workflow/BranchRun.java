@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.Decisions;
 import dev.muster.sharding.workflow.saga.FanOutState.ActiveBranch;
 import dev.muster.sharding.workflow.saga.Saga;
@@ -78,6 +79,11 @@ final class BranchRun<P> extends StepRun<P> {
     @Override
     String previousIdempotencyKey() {
         return idempotencyKey(previous().phase());
+    }
+
+    @Override
+    WorkflowOrigin origin() {
+        return owner.main().origin();
     }
 
     int index() {

@@ -11,14 +11,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An attempt at a call that has been stored as in flight, but has yet to get the permit of its rate limit. It occupies
- * a pipe until the limit has decided. The permit is requested only after the commit, so that a slow write cannot use up
- * its validity. Thread safe.
+ * A request for the permit of a rate limit. It occupies a pipe until the limit has decided.
+ *
+ * <p>A call is normally stored as in flight only after its permit has arrived, so that a crash cannot make its outcome
+ * unknown before its turn. A <em>recorded</em> call is stored that way already, and starts without a further write: one
+ * that a crash has interrupted, or one whose permit has expired during a slow write. Thread safe.
  */
 final class LimitedCall {
     private static final RateLimits.Decision NO_PERMIT = new RateLimits.Decision(null, RateLimits.SHORT_SLEEP);
 
-    private final StepAction.Call call;
+    /** Null unless the call is recorded. */
+    private final StepAction.@Nullable Call call;
+
     private final ServiceCallAttempt.Target target;
     private final RateLimit limit;
     private final boolean isResumed;
@@ -33,7 +37,7 @@ final class LimitedCall {
      * @param decisionRequest makes the workflow call {@link #pollDecision}
      */
     LimitedCall(
-            StepAction.Call call,
+            StepAction.@Nullable Call call,
             ServiceCallAttempt.Target target,
             RateLimit limit,
             boolean isResumed,
@@ -47,8 +51,12 @@ final class LimitedCall {
         this.decisionRequest = decisionRequest;
     }
 
-    StepAction.Call call() {
-        return call;
+    StepAction.Call recordedCall() {
+        return Objects.requireNonNull(call);
+    }
+
+    boolean isRecorded() {
+        return call != null;
     }
 
     ServiceCallAttempt.Target target() {
@@ -62,6 +70,11 @@ final class LimitedCall {
     /** Returns whether an earlier instance may have made this attempt, whose outcome is then unknown. */
     boolean isResumed() {
         return isResumed;
+    }
+
+    /** Adopts a permit that has arrived earlier, and leaves the pipe to the attempt. */
+    synchronized void adopt(Permit permit) {
+        decision = new RateLimits.Decision(permit, RateLimits.SHORT_SLEEP);
     }
 
     void onDecided(RateLimits.Decision decided) {

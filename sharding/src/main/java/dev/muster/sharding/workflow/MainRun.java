@@ -1,9 +1,13 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The workflow's own saga during a {@link Transition}. */
@@ -48,6 +52,29 @@ final class MainRun<P> extends StepRun<P> {
                 previous().step(),
                 before.flowOrEmpty().passOf(previous().step()),
                 "");
+    }
+
+    /** A loop counts as new work in each pass, or an endless one would always go first, unless a parent's deadline bounds it. */
+    @Override
+    WorkflowOrigin origin() {
+        WorkflowOrigin outer = before.origin();
+        if (outer == null) {
+            long run = ((long) context.name().toString().hashCode() << Integer.SIZE) ^ before.startedMillis();
+            outer = new WorkflowOrigin(run, before.startedMillis(), 0, 0);
+        }
+        SagaProgress progress = progress();
+        boolean isNewWork = saga().flow().passOf(progress.step()) > 1 && !outer.hasDeadline();
+        long sinceMillis = isNewWork ? progress.sinceMillis() : outer.sinceMillis();
+        if (progress.phase() != SagaPhase.RUNNING || saga().isFailing()) {
+            return new WorkflowOrigin(outer.run(), sinceMillis, 0, 0);
+        }
+        StepDefinition<P, ?> step = definition();
+        Duration timeout = step == null ? null : step.timeout();
+        long timeoutMillis = timeout == null ? 0 : Math.min(TimeUnit.MILLISECONDS.convert(timeout), Long.MAX_VALUE / 4);
+        long deadlineMillis = progress.sinceMillis() + timeoutMillis;
+        return timeout != null && (!outer.hasDeadline() || deadlineMillis < outer.deadlineMillis())
+                ? new WorkflowOrigin(outer.run(), sinceMillis, deadlineMillis, timeoutMillis)
+                : new WorkflowOrigin(outer.run(), sinceMillis, outer.deadlineMillis(), outer.timeoutMillis());
     }
 
     String idempotencyKey(SagaPhase phase, String step, int pass, String branchKey) {

@@ -9,6 +9,8 @@ import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.limit.Waiter;
+import dev.muster.sharding.spi.WorkflowOrigin;
+import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.SagaHistory;
 import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
@@ -28,6 +30,9 @@ import org.slf4j.Logger;
 /** The attempts that one workflow instance has in flight to external services, by idempotency key. Not thread safe. */
 final class ServiceCalls {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
+
+    /** Under a deadline, a call keeps its place for this many retries, so that its workflow can still finish. */
+    private static final int MAX_RETRIES_IN_PLACE = 3;
 
     private final WorkflowContext<?> context;
     private final Map<String, ServiceCallAttempt> attempts = new HashMap<>();
@@ -61,54 +66,99 @@ final class ServiceCalls {
      * @param isResumed whether an earlier instance may have made the same attempt, whose outcome is then unknown
      */
     void startAfterCommit(StepAction.Call call, StepRun<?> run, boolean isResumed) {
-        StepDefinition<?, ?> definition = Objects.requireNonNull(run.definition());
-        ServiceCallAttempt.Target target = new ServiceCallAttempt.Target(
-                run.idempotencyKey(),
-                run.tag(),
-                run.progress(),
-                failure -> !isResumed && definition.provesNoEffect(failure));
-        RateLimit limit = definition.limit(run.progress().phase() == SagaPhase.UNDOING);
-        RateLimits limits = context.environment().rateLimits();
+        ServiceCallAttempt.Target target = targetOf(run, isResumed);
+        RateLimit limit = limitOf(run);
+        WorkflowOrigin origin = run.origin();
+        Permit permit = run.permit();
         startPipe(pipe -> {
+            boolean hasPermit = permit != null && !permit.giveBackIfExpired();
+            if (hasPermit) {
+                limitedCalls.remove(target.idempotencyKey());
+            }
             abandon(target.idempotencyKey());
-            if (limit == null || limits == null) {
+            if (limit == null) {
                 start(call, target, pipe, isResumed, null);
+                return;
+            }
+            LimitedCall limited = addLimitedCall(call, target, limit, isResumed, pipe);
+            if (permit != null && hasPermit) {
+                limited.adopt(permit);
+                start(call, target, pipe, false, permit);
             } else {
-                requestPermit(
-                        limits,
-                        new LimitedCall(
-                                call,
-                                target,
-                                limit,
-                                isResumed,
-                                pipe,
-                                () -> context.host().createCallCompletedRequest(target.tag(), 0, "", false)));
+                requestPermit(limited, origin);
             }
         });
     }
 
-    private void requestPermit(RateLimits limits, LimitedCall call) {
+    /** Asks for the permit of a call that is stored as waiting, once the current handler has ended. */
+    void askForPermit(StepRun<?> run) {
+        ServiceCallAttempt.Target target = targetOf(run, false);
+        RateLimit limit = Objects.requireNonNull(limitOf(run));
+        WorkflowOrigin origin = run.origin();
+        startPipe(pipe -> {
+            abandon(target.idempotencyKey());
+            requestPermit(addLimitedCall(null, target, limit, false, pipe), origin);
+        });
+    }
+
+    /** Returns the limit of a run's current call, or null if it has none or this host enforces none. */
+    @Nullable
+    RateLimit limitOf(StepRun<?> run) {
+        StepDefinition<?, ?> definition = run.definition();
+        return definition == null || context.environment().rateLimits() == null
+                ? null
+                : definition.limit(run.progress().phase() == SagaPhase.UNDOING);
+    }
+
+    private static ServiceCallAttempt.Target targetOf(StepRun<?> run, boolean isResumed) {
+        StepDefinition<?, ?> definition = Objects.requireNonNull(run.definition());
+        return new ServiceCallAttempt.Target(
+                run.idempotencyKey(),
+                run.tag(),
+                run.progress(),
+                failure -> !isResumed && definition.provesNoEffect(failure));
+    }
+
+    private LimitedCall addLimitedCall(
+            StepAction.@Nullable Call call,
+            ServiceCallAttempt.Target target,
+            RateLimit limit,
+            boolean isResumed,
+            PipeSink pipe) {
+        LimitedCall limited = new LimitedCall(
+                call,
+                target,
+                limit,
+                isResumed,
+                pipe,
+                () -> context.host().createCallCompletedRequest(target.tag(), 0, "", false));
+        limitedCalls.put(target.idempotencyKey(), limited);
+        return limited;
+    }
+
+    private void requestPermit(LimitedCall call, WorkflowOrigin origin) {
         ServiceCallAttempt.Target target = call.target();
-        limitedCalls.put(target.idempotencyKey(), call);
+        MissedTurns missed = missedTurns.get(target.idempotencyKey());
+        boolean keepsMissing = missed != null && missed.count() > 1;
+        long waitingSinceMillis = missed != null && keepsMissing ? missed.lastMillis() : waitingSinceMillis(target);
+        // Calls that always fail, or cannot use their permits because their pool is full, would take every turn.
+        boolean keepsPlace =
+                !keepsMissing && target.progress().failures() <= (origin.hasDeadline() ? MAX_RETRIES_IN_PLACE : 0);
         Waiter waiter = new Waiter(
                 target.idempotencyKey(),
                 context.name().type(),
                 context.name().id(),
                 target.tag(),
-                waitingSinceMillis(target));
-        limits.acquire(call.limit(), waiter, call::onDecided);
+                keepsPlace ? origin.sinceMillis() : waitingSinceMillis);
+        Objects.requireNonNull(context.environment().rateLimits())
+                .acquire(call.limit(), waiter, origin, waitingSinceMillis, call::onDecided);
     }
 
     /**
-     * A retry queues from its last failure, or calls that always fail would take every turn. Only the history stores
-     * that time, and a later entry there merely costs the call some places if it has to queue anew. A call
-     * that cannot use its permits, as when its pool is full, would take every turn too.
+     * A retry waits from its last failure. Only the history stores that time, and a later entry there merely costs the
+     * call some places if it has to queue anew.
      */
     private long waitingSinceMillis(ServiceCallAttempt.Target target) {
-        MissedTurns missed = missedTurns.get(target.idempotencyKey());
-        if (missed != null && missed.count() > 1) {
-            return missed.lastMillis();
-        }
         SagaProgress progress = target.progress();
         List<SagaHistory.Entry> history = context.storedState().historyOrEmpty().entries();
         return progress.failures() == 0 || history.isEmpty()
@@ -118,8 +168,8 @@ final class ServiceCalls {
     }
 
     /**
-     * Makes the calls that wait in memory store their waits, because the next owner would have to assume that they were
-     * made. Returns whether none is left.
+     * Makes the calls that wait in memory store their waits, because the next owner would resume them late, or have to
+     * assume that they were made. Returns whether none is left.
      */
     boolean drain() {
         isDraining = true;
@@ -156,7 +206,7 @@ final class ServiceCalls {
 
     /** Starts a call when the current handler returns, so that it runs on the workflow's thread and under its lease. */
     void startWithPermit(LimitedCall call, Permit permit) {
-        startPipe(pipe -> start(call.call(), call.target(), pipe, true, permit));
+        startPipe(pipe -> start(call.recordedCall(), call.target(), pipe, true, permit));
     }
 
     private void startPipe(Consumer<PipeSink> source) {
@@ -185,9 +235,16 @@ final class ServiceCalls {
         call.start().accept(attempt);
     }
 
-    /** Returns a limited call whose attempt has not been started, or has found its permit expired. */
+    /** Returns a run's limited call if its attempt has not been started, or has found its permit expired. */
     @Nullable
-    LimitedCall findUnsent(String idempotencyKey) {
+    LimitedCall findUnsent(StepRun<?> run) {
+        LimitedCall call = limitedCalls.isEmpty() ? null : findUnsent(run.idempotencyKey());
+        return call != null && run.progress().awaited() == (call.isRecorded() ? AwaitedInput.CALL : AwaitedInput.RETRY)
+                ? call
+                : null;
+    }
+
+    private @Nullable LimitedCall findUnsent(String idempotencyKey) {
         ServiceCallAttempt attempt = attempts.get(idempotencyKey);
         return attempt == null || attempt.hasMissedPermit() ? limitedCalls.get(idempotencyKey) : null;
     }

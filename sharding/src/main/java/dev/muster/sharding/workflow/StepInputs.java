@@ -19,6 +19,7 @@ import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -136,7 +137,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         boolean hasWaitingCall = false;
         for (StepRun<P> run : transition.activeRuns()) {
             SagaProgress progress = run.progress();
-            boolean isUnsent = context.calls().findUnsent(run.idempotencyKey()) != null;
+            boolean isUnsent = context.calls().findUnsent(run) != null;
             if (progress.failures() > 0 && (isUnsent || progress.awaited() == AwaitedInput.RETRY)) {
                 return false;
             }
@@ -193,8 +194,8 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         SagaProgress progress = run.progress();
         StepDefinition<P, ?> step = run.definition();
         Duration remaining = context.calls().remainingTime(run.idempotencyKey());
-        LimitedCall unsent = context.calls().findUnsent(run.idempotencyKey());
-        if (unsent != null && progress.awaited() == AwaitedInput.CALL) {
+        LimitedCall unsent = context.calls().findUnsent(run);
+        if (unsent != null && unsent.isRecorded()) {
             run.postpone(unsent, RateLimits.SHORT_SLEEP, context.nowMillis()); // It has not begun, so it is not late.
         } else if (remaining != null) {
             run.setRemainingCallTime(remaining);
@@ -211,6 +212,10 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
 
     @Override
     public Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected) {
+        if (tag.isEmpty()) {
+            transition.activeRuns().stream().filter(this::mayAskAgain).forEach(context.calls()::askForPermit);
+            return new Effect.Done();
+        }
         StepRun<P> run = transition.findRun(tag);
         if (run == null) {
             return new Effect.Done();
@@ -236,23 +241,19 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
 
     /** Handles a wake-up by a rate limit, its decision, or the expiry of its permit. A stale one is harmless. */
     private Effect<Void> onLimitInput(StepRun<P> run) {
-        SagaProgress progress = run.progress();
-        if (progress.waitsForLimit()) {
-            boolean isLeftToNextOwner = context.calls().isDraining()
-                    && run instanceof BranchRun<P> branch
-                    && branch.isDue(context.nowMillis() + RateLimits.SHORT_SLEEP.toMillis());
-            return isLeftToNextOwner
-                    ? new Effect.Done()
-                    : writeAfterPermittedCalls(run, () -> run.saga().retryNow());
+        LimitedCall call = context.calls().findUnsent(run);
+        if (call == null) {
+            return run.progress().waitsForLimit() ? onWoken(run) : new Effect.Done();
         }
-        LimitedCall call = context.calls().findUnsent(run.idempotencyKey());
-        RateLimits.Decision decision =
-                call == null || progress.awaited() != AwaitedInput.CALL ? null : call.pollDecision();
-        if (call == null || decision == null) {
+        RateLimits.Decision decision = call.pollDecision();
+        if (decision == null) {
             return new Effect.Done();
         }
         Permit permit = decision.permit();
         if (permit != null && mayStart(run, call) && !context.calls().hasAttempt(run.idempotencyKey())) {
+            if (!call.isRecorded()) {
+                return writeAfterPermittedCalls(run, () -> {});
+            }
             context.calls().startWithPermit(call, permit);
             return new Effect.Done();
         }
@@ -265,28 +266,55 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     }
 
     /**
-     * Stores a change, unless permits of other branches have arrived, which would expire behind many such writes. Their
-     * calls then start, and the input is repeated, because a write in the same turn could withdraw those calls.
+     * Stores a change, together with all calls whose permits have arrived, because those would expire behind many such
+     * writes. If recorded calls are among them, only these start, and the input is repeated, because a write in the same
+     * turn could withdraw them.
      */
     private Effect<Void> writeAfterPermittedCalls(StepRun<P> run, Runnable change) {
-        if (startPermittedCalls()) {
+        if (forEachPermitted(
+                true, (other, call) -> context.calls().startWithPermit(call, Objects.requireNonNull(call.permit())))) {
             context.calls().repeatLimitInput(run.tag());
             return new Effect.Done();
         }
+        forEachPermitted(false, (other, call) -> other.admit(Objects.requireNonNull(call.permit())));
         change.run();
         return transition.toWrite().thenDone();
     }
 
-    private boolean startPermittedCalls() {
-        boolean hasStarted = false;
+    /** Passes on the calls of one kind that have their permits and may start, and returns whether there were any. */
+    private boolean forEachPermitted(boolean isRecorded, BiConsumer<StepRun<P>, LimitedCall> action) {
+        boolean hasFound = false;
         for (LimitedCall call : context.calls().findPermitted()) {
-            StepRun<P> run = transition.findRun(call.target().tag());
+            StepRun<P> run = call.isRecorded() == isRecorded
+                    ? transition.findRun(call.target().tag())
+                    : null;
             if (run != null && mayStart(run, call)) {
-                context.calls().startWithPermit(call, Objects.requireNonNull(call.permit()));
-                hasStarted = true;
+                action.accept(run, call);
+                hasFound = true;
             }
         }
-        return hasStarted;
+        return hasFound;
+    }
+
+    private Effect<Void> onWoken(StepRun<P> run) {
+        if (mayAskAgain(run)) {
+            context.calls().askForPermit(run);
+            return new Effect.Done();
+        }
+        boolean isLeftToNextOwner = context.calls().isDraining()
+                && run instanceof BranchRun<P> branch
+                && branch.isDue(context.nowMillis() + RateLimits.SHORT_SLEEP.toMillis());
+        return isLeftToNextOwner
+                ? new Effect.Done()
+                : writeAfterPermittedCalls(run, () -> run.saga().retryNow());
+    }
+
+    /** Returns whether a call that is stored as waiting can ask for its permit without a write. */
+    private boolean mayAskAgain(StepRun<P> run) {
+        return run.progress().waitsForLimit()
+                && context.calls().limitOf(run) != null
+                && context.calls().findUnsent(run) == null
+                && !context.calls().isDraining();
     }
 
     private boolean mayStart(StepRun<P> run, LimitedCall call) {
@@ -299,8 +327,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         boolean isOverdueRetry = progress.failures() > 0
                 && context.calls().isDeadlineExtended(main.progress())
                 && !main.saga().isFailing();
-        return run.idempotencyKey().equals(call.target().idempotencyKey())
-                && progress.awaited() == AwaitedInput.CALL
+        return call.equals(context.calls().findUnsent(run))
                 && findPendingResult(run) == null
                 && !isCanceled
                 && !isOverdueRetry

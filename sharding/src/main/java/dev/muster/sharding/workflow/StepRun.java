@@ -1,6 +1,8 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.SagaPhase;
@@ -25,6 +27,12 @@ abstract class StepRun<P> {
     /** The delay of the next attempt, if a rate limit or the service has just set it. */
     private @Nullable Duration retryDelay;
 
+    /** The turn to which the delay belongs. */
+    private int delayedTurn;
+
+    /** The permit that has just arrived for the call of {@link #previous}. */
+    private @Nullable Permit permit;
+
     StepRun(Saga saga) {
         this.saga = saga;
         this.previous = saga.progress();
@@ -46,6 +54,9 @@ abstract class StepRun<P> {
 
     /** Returns the idempotency key as of the start of the transition. */
     abstract String previousIdempotencyKey();
+
+    /** Returns the origin of the calls and the children of the current step. */
+    abstract WorkflowOrigin origin();
 
     final String idempotencyKey() {
         return idempotencyKey(progress().phase());
@@ -75,17 +86,35 @@ abstract class StepRun<P> {
     /** Returns the delay that replaces the backoff, or null if there is none or the run no longer waits for a retry. */
     final @Nullable Duration retryDelay() {
         SagaProgress current = progress();
-        return current.awaited() == AwaitedInput.RETRY && current.turn() == previous.turn() ? retryDelay : null;
+        return current.awaited() == AwaitedInput.RETRY && current.turn() == delayedTurn ? retryDelay : null;
     }
 
     final void setRetryDelay(Duration delay) {
         retryDelay = delay;
+        delayedTurn = progress().turn();
+    }
+
+    /** Stores that the call has yet to get its turn. The delay matters only if the limit's answer is lost. */
+    final void awaitPermit() {
+        saga.onCallQueued();
+        setRetryDelay(RateLimits.MAX_ANSWER_TIME);
+    }
+
+    /** Runs the step function again, so that its call is stored as in flight and made with this permit. */
+    final void admit(Permit granted) {
+        permit = granted;
+        saga.retryNow();
+    }
+
+    /** Returns the permit with which the current step has just been admitted, or null. */
+    final @Nullable Permit permit() {
+        return progress().turn() == previous.turn() ? permit : null;
     }
 
     /** Stores the wait of a call that has not been made, until the limit wakes it or the delay has passed. */
     final void postpone(LimitedCall call, Duration delay, long nowMillis) {
+        setRetryDelay(delay);
         saga.onCallPostponed(call.limit().name(), call.isResumed(), nowMillis);
-        retryDelay = delay;
     }
 
     /** Returns a time that is at least as long as the wait for the next attempt. */

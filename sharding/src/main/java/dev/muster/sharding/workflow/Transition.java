@@ -312,13 +312,12 @@ final class Transition<P> {
     }
 
     /**
-     * Postpones a call that is stored as in flight but still waits for its permit, so that a failure or a skip of its
-     * step does not have to assume that it was made.
+     * Postpones a call that waits in memory for its permit or a thread. If it is stored as in flight, a failure or a skip
+     * of its step then does not have to assume that it was made.
      */
     void withdrawUnsentCall(StepRun<P> run) {
-        boolean isInFlight =
-                run.progress().awaited() == AwaitedInput.CALL && !(run.action() instanceof StepAction.Call);
-        LimitedCall unsent = isInFlight ? context.calls().findUnsent(run.idempotencyKey()) : null;
+        LimitedCall unsent =
+                run.action() instanceof StepAction.Call ? null : context.calls().findUnsent(run);
         if (unsent != null
                 && (run.progress().phase() == SagaPhase.UNDOING || !run.saga().isFailing())) {
             run.postpone(unsent, RateLimits.SHORT_SLEEP, context.nowMillis());
@@ -486,6 +485,10 @@ final class Transition<P> {
             saga.onStepActionStarted(action.awaitedInput(), nowMillis);
             if (run.progress().awaited() == AwaitedInput.ANSWER) {
                 startBranchesOrChild(run, action);
+            } else if (action instanceof StepAction.Call
+                    && run.permit() == null
+                    && context.calls().limitOf(run) != null) {
+                run.awaitPermit();
             }
         }
     }
@@ -537,8 +540,8 @@ final class Transition<P> {
                 return new StepAction.Refuse("child workflows may be nested at most " + MAX_CHILD_DEPTH + " deep");
             }
             // Encodes now, because the child's plan is user code.
-            EncodedValue start = child.encodeStart().apply(childDepth());
-            return new StepAction.StartChild(child.typeName(), depth -> start);
+            EncodedValue start = child.encodeStart().apply(childDepth(), main.origin());
+            return new StepAction.StartChild(child.typeName(), (depth, origin) -> start);
         }
         if (action instanceof StepAction.StartBranches start
                 && start.keys().size()
@@ -562,7 +565,7 @@ final class Transition<P> {
         if (run instanceof BranchRun<P> branch) {
             if (action instanceof StepAction.StartChild child) {
                 branch.onChildStarted(child.typeName());
-                sendToChild(branch, child.encodeStart().apply(childDepth()));
+                sendToChild(branch, child.encodeStart().apply(childDepth(), main.origin()));
             } else if (action instanceof StepAction.UndoChild) {
                 undoChild(branch);
             }

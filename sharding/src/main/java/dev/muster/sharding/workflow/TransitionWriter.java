@@ -8,7 +8,6 @@ import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.FanOutState;
@@ -79,10 +78,10 @@ final class TransitionWriter<P> {
     private void endActions(StepRun<P> run) {
         SagaProgress next = run.progress();
         boolean hasLeft = next.turn() != run.previous().turn();
-        if (run.previous().step().isEmpty()
-                || (!hasLeft
-                        && (next.awaited() == AwaitedInput.CALL
-                                || run.previous().awaited() != AwaitedInput.CALL))) {
+        boolean hasChanged = next.awaited() != run.previous().awaited()
+                || next.failures() != run.previous().failures()
+                || run.retryDelay() != null;
+        if (run.previous().step().isEmpty() || (!hasLeft && (next.awaited() == AwaitedInput.CALL || !hasChanged))) {
             return;
         }
         String key = run.previousIdempotencyKey();
@@ -103,6 +102,10 @@ final class TransitionWriter<P> {
             send(new OutgoingMessage(0, ask.to(), ask.message(), run.tag()));
         } else if (awaited == AwaitedInput.CALL && run.action() instanceof StepAction.Call call) {
             context.calls().startAfterCommit(call, run, false);
+        } else if (awaited == AwaitedInput.RETRY
+                && run.action() instanceof StepAction.Call
+                && run.retryDelay() != null) {
+            context.calls().askForPermit(run);
         }
     }
 
@@ -153,13 +156,10 @@ final class TransitionWriter<P> {
                         code,
                         code.isEmpty() ? 0 : after.rejectionTextOffset());
         Request<?, ?> report = withCode.apply(after.rejectionCode());
-        try {
-            OutboxTarget.of(context.host().self())
-                    .requireReadable(context.name().type(), context.encodeOwnRequest(report));
-            return report;
-        } catch (ReleaseMismatchException unreadable) {
-            return withCode.apply("");
-        }
+        return OutboxTarget.of(context.host().self())
+                        .isReadable(context.name().type(), context.encodeOwnRequest(report))
+                ? report
+                : withCode.apply("");
     }
 
     private void sendUntagged(EntityName to, Request<?, ?> request) {

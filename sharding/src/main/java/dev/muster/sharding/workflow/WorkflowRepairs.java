@@ -5,6 +5,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.StepResults.Result;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
@@ -15,7 +16,12 @@ import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.StepGraph;
 import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -29,12 +35,45 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
     private final Saga saga;
     private final SagaProgress progress;
 
+    /** Whether the repair only changes the transition, which is then described and dropped. */
+    private boolean isPreview;
+
+    /** What a skip has done with the step, for a preview. */
+    private String skipEffect = "";
+
     WorkflowRepairs(WorkflowContext<P> context) {
         this.context = context;
         this.inputs = new StepInputs<>(context);
         this.transition = inputs.transition();
         this.saga = transition.main().saga();
         this.progress = saga.progress();
+    }
+
+    /** Describes the repairs of the current step by applying each to a transition that is never written. */
+    static <P> RepairPreview preview(WorkflowContext<P> context) {
+        String step = context.storedState().progress().step();
+        if (step.isEmpty()) {
+            return new RepairPreview("", "", "");
+        }
+        WorkflowRepairs<P> assumption = new WorkflowRepairs<>(context);
+        boolean isUnknown = assumption.findRuns(step).stream().anyMatch(assumption::hasUnknownOutcome);
+        return new RepairPreview(
+                new WorkflowRepairs<>(context).describe(repairs -> repairs.onSkip(step, null)),
+                new WorkflowRepairs<>(context).describe(repairs -> repairs.onUndo("")),
+                isUnknown ? assumption.describe(repairs -> repairs.onUndoAssumingNoEffect(step, "")) : "");
+    }
+
+    private String describe(Function<WorkflowRepairs<P>, Effect<WorkflowStatus>> repair) {
+        isPreview = true;
+        return repair.apply(this) instanceof Effect.Reject<?> rejection
+                ? "is refused, because the workflow " + rejection.reason()
+                : skipEffect + "the workflow " + WorkflowStatuses.describeSequel(transition);
+    }
+
+    private Effect<WorkflowStatus> write(Function<WorkflowState<P>, WorkflowStatus> reply) {
+        return isPreview
+                ? new Effect.Reply<>(context.status())
+                : transition.toWrite().thenReply(reply);
     }
 
     @Override
@@ -44,7 +83,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
             isChanged |= retry(run);
         }
         if (isChanged) {
-            return transition.toWrite().thenReply(context::statusOf);
+            return write(context::statusOf);
         }
         // No action is needed for a reply that could not be stored, because it will be delivered again shortly.
         return transition.activeRuns().stream().anyMatch(run -> run.progress().hasUnstoredResult())
@@ -97,7 +136,11 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         if (skipped.isEmpty()) {
             return rejectSkip(step, runs);
         }
-        LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
+        if (isPreview) {
+            skipEffect = describeSkip(skipped);
+        } else {
+            LOG.info("Workflow {} is skipping step [{}] on request", context.name(), step);
+        }
         saga.addHistoryEntry(
                 "skip requested for [" + step + "]"
                         + (target == null ? "" : target.isEmpty() ? " to the end" : " to [" + target + "]"),
@@ -105,7 +148,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         transition.onSkipped();
         if (target != null && leavesStepForLater(target)) {
             saga.onSkippedForNow(target, context.nowMillis());
-            return transition.toWrite().thenReply(context::statusOf);
+            return write(context::statusOf);
         }
         if (target != null) {
             saga.nameTarget(target, context.nowMillis());
@@ -115,7 +158,25 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         } else if (!progress.isBetweenSteps()) {
             skipped.forEach(this::skip);
         }
-        return transition.toWrite().thenReply(context::statusOf);
+        return write(context::statusOf);
+    }
+
+    private String describeSkip(List<? extends StepRun<P>> skipped) {
+        if (progress.isBetweenSteps()) {
+            return "";
+        }
+        Map<String, List<String>> pathsByEffect = new TreeMap<>();
+        for (StepRun<P> run : skipped) {
+            String effect = run.progress().phase() == SagaPhase.UNDOING
+                    ? "gives up the compensation of %s"
+                    : mayHaveRun(run) ? "counts %s as completed" : "leaves out %s, which has had no effect";
+            pathsByEffect
+                    .computeIfAbsent(effect, any -> new ArrayList<>())
+                    .add(run.progress().step());
+        }
+        return pathsByEffect.entrySet().stream()
+                .map(entry -> entry.getKey().formatted(WorkflowStatuses.listSteps(entry.getValue())))
+                .collect(Collectors.joining(" and ", "", "; "));
     }
 
     private Effect<WorkflowStatus> rejectSkip(String step, List<? extends StepRun<P>> runs) {
@@ -125,9 +186,10 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
                         + run.progress().step() + "], or undo the workflow");
             }
         }
-        return new Effect.Reject<>(context.name() + " is waiting for the result of the step [" + step
-                + "], which may still be a rejection; the step can be skipped only between attempts or "
-                + "when the workflow is stuck");
+        return new Effect.Reject<>(
+                (isPreview ? "" : context.name() + " ") + "is waiting for the result of the step [" + step
+                        + "], which may still be a rejection; the step can be skipped only between attempts or "
+                        + "when the workflow is stuck");
     }
 
     /** A skip to a reminder or a correction does not stand in for the step, if that has had no effect. */
@@ -231,7 +293,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
             saga.addHistoryEntry("undo requested: " + reason, context.nowMillis());
         }
         abort(Cause.REQUESTED, reason);
-        return transition.toWrite().thenReply(this::statusAfterUndo);
+        return write(this::statusAfterUndo);
     }
 
     /** Aborts the workflow. A step that has succeeded does not have to wait until its result can be stored. */
@@ -259,17 +321,23 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
         if (unresolved.isEmpty()) {
             return reject("has no call with an unknown outcome at the step [" + step + "]");
         }
-        LOG.info("Workflow {} is assuming on request that the call of step [{}] had no effect", context.name(), step);
+        if (!isPreview) {
+            LOG.info(
+                    "Workflow {} is assuming on request that the call of step [{}] had no effect",
+                    context.name(),
+                    step);
+            unresolved.stream()
+                    .map(StepRun::idempotencyKey)
+                    .forEach(key -> context.runAfterCommit(() -> context.calls().assumeNoEffect(key)));
+        }
         saga.addHistoryEntry("the call of [" + step + "] is assumed to have had no effect", context.nowMillis());
         if (transition.hasActiveBranches()) {
             saga.fail(Cause.REQUESTED, reason, context.nowMillis());
         }
         for (StepRun<P> run : unresolved) {
-            String key = run.idempotencyKey();
-            context.runAfterCommit(() -> context.calls().assumeNoEffect(key));
             run.saga().failWithoutEffect(Cause.REQUESTED, reason, context.nowMillis());
         }
-        return transition.toWrite().thenReply(this::statusAfterUndo);
+        return write(this::statusAfterUndo);
     }
 
     private boolean hasUnknownOutcome(StepRun<P> run) {
@@ -315,6 +383,6 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
     }
 
     private <R> Effect<R> reject(String problem) {
-        return new Effect.Reject<>(context.name() + " " + problem + ": " + context.status());
+        return new Effect.Reject<>(isPreview ? problem : context.name() + " " + problem + ": " + context.status());
     }
 }

@@ -17,7 +17,9 @@ import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.threads.Drainable;
+import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.workflow.saga.ParentLink;
@@ -112,6 +114,11 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
+    public RepairPreview previewRepairs() {
+        return WorkflowRepairs.preview(context());
+    }
+
+    @Override
     public void resume() {
         if (!context().storedState().progress().step().isEmpty()) {
             inputs().resume();
@@ -134,7 +141,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     public Effect<WorkflowStatus> onStart(P plan) {
         P initialPlan = context().storedState().plan();
         if (initialPlan == null) {
-            return start(initialStateOf(plan), null).thenReply(context()::statusOf);
+            return start(initialStateOf(plan, null), null).thenReply(context()::statusOf);
         }
         return isSamePlan(initialPlan, plan)
                 ? new Effect.Reply<>(status())
@@ -161,7 +168,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         WorkflowState<P> state = context().storedState();
         P initialPlan = state.plan();
         if (initialPlan == null) {
-            return thenAwaitOutcome(start(initialStateOf(plan).keptForRetries(firstTriedMillis), null));
+            return thenAwaitOutcome(start(initialStateOf(plan, null).keptForRetries(firstTriedMillis), null));
         } else if (!isSamePlan(initialPlan, plan)) {
             return WorkflowRejections.planMismatch(context().name());
         }
@@ -196,20 +203,21 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth) {
+    public Effect<Void> onStartAsChild(
+            P plan, String parentType, String parentId, int depth, @Nullable WorkflowOrigin origin) {
         ParentLink parent = new ParentLink(parentType, parentId, depth, false, false);
         if (context().storedState().plan() != null) {
             return new Effect.Reject<>(context().name() + " was started before its parent could start it");
         }
         try {
-            return start(initialStateOf(plan), parent).thenDone();
+            return start(initialStateOf(plan, origin), parent).thenDone();
         } catch (UnserializableMessage unstorable) { // It is thrown before a write is prepared.
             return new Effect.Reject<>(context().name() + " cannot store its plan: " + unstorable.getMessage());
         }
     }
 
-    private WorkflowState<P> initialStateOf(P plan) {
-        return context().storedState().withInitialPlan(plan, context().nowMillis());
+    private WorkflowState<P> initialStateOf(P plan, @Nullable WorkflowOrigin origin) {
+        return context().storedState().withInitialPlan(plan, context().nowMillis(), origin);
     }
 
     private Persisted<WorkflowState<P>> start(WorkflowState<P> started, @Nullable ParentLink parent) {

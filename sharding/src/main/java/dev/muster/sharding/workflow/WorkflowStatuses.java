@@ -18,6 +18,8 @@ import java.util.stream.Collectors;
 
 /** Describes the stored state of a workflow for callers and operators. */
 public final class WorkflowStatuses {
+    private static final int MAX_LISTED_STEPS = 10;
+
     private WorkflowStatuses() {}
 
     /**
@@ -88,6 +90,44 @@ public final class WorkflowStatuses {
                         .map(entry -> new WorkflowDetails.Event(
                                 Instant.ofEpochMilli(entry.at()), entry.step(), entry.text(), entry.times()))
                         .toList());
+    }
+
+    /** Describes how a workflow goes on after a repair, as a verb phrase. */
+    static <P> String describeSequel(Transition<P> transition) {
+        Saga saga = transition.main().saga();
+        SagaProgress progress = saga.progress();
+        List<String> steps = saga.stepsToCompensate();
+        String detour = saga.flow().detour();
+        String end =
+                detour == null ? "ends as undone" : detour.isEmpty() ? "completes" : "continues at [" + detour + "]";
+        String compensation = (steps.isEmpty() ? "" : "compensates " + listSteps(steps) + ", and then ") + end;
+        if (progress.phase() != SagaPhase.RUNNING) {
+            return progress.phase() == SagaPhase.DONE ? "completes" : compensation;
+        }
+        if (!saga.isFailing()) {
+            return progress.isBetweenSteps()
+                    ? "waits for " + describeWait(transition)
+                    : "continues at [" + progress.step() + "]";
+        }
+        if (transition.hasActiveBranches()) {
+            return "resolves the branches of [" + progress.step() + "], compensates those that count as completed, "
+                    + (steps.isEmpty() ? "and then " : "") + compensation;
+        }
+        StepDefinition<P, ?> step = transition.main().definition();
+        return "waits for " + describeWait(transition) + ". If that succeeds, it "
+                + (detour != null
+                        ? "continues"
+                        : step != null && step.hasCompensation()
+                                ? "compensates [" + progress.step() + "] too"
+                                : "completes if no later step would act")
+                + "; otherwise it " + compensation;
+    }
+
+    /** Names the first few steps or branches. */
+    static String listSteps(List<String> names) {
+        int others = names.size() - MAX_LISTED_STEPS;
+        return names.stream().limit(MAX_LISTED_STEPS).collect(Collectors.joining("], [", "[", "]"))
+                + (others > 0 ? " and " + others + " more" : "");
     }
 
     /** Describes what a workflow is waiting for, as a noun phrase. Empty before the start and after the end. */

@@ -65,7 +65,11 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
     @Override
     public boolean isQuery(String requestName) {
         return switch (requestName) {
-            case "Workflow.GetStatus", "Workflow.AwaitEnd", "Workflow.AwaitResult", "Workflow.Describe" -> true;
+            case "Workflow.GetStatus",
+                    "Workflow.AwaitEnd",
+                    "Workflow.AwaitResult",
+                    "Workflow.Describe",
+                    "Workflow.PreviewRepairs" -> true;
             default -> false;
         };
     }

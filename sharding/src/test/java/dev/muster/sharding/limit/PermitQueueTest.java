@@ -120,12 +120,12 @@ class PermitQueueTest {
     void a_call_that_returns_late_goes_ahead_of_younger_ones_that_have_been_woken() {
         queue.pause(0, 10 * SECOND);
         for (int age = 0; age < 10; age++) {
-            queue.request(0, waiter("call " + age, age), ONE_A_SECOND, "permit " + age);
+            queue.request(0, waiter("call " + age, age), null, ONE_A_SECOND, "permit " + age);
         }
         queue.advance(10 * SECOND);
         queue.advance(14 * SECOND);
 
-        queue.request(14 * SECOND, waiter("call 0", 0), ONE_A_SECOND, "late");
+        queue.request(14 * SECOND, waiter("call 0", 0), null, ONE_A_SECOND, "late");
 
         assertThat(queue.advance(14 * SECOND)).contains(new PermitQueue.Grant("call 0", 0));
     }
@@ -184,7 +184,7 @@ class PermitQueueTest {
 
         queue.updateRates(600 * SECOND);
         List<StoredRate> whileWaiting = queue.rates();
-        queue.leave("call");
+        queue.leave(600 * SECOND, 0, "call");
         queue.updateRates(600 * SECOND);
 
         assertThat(whileWaiting).extracting(StoredRate::rate).containsExactly(ONE_A_SECOND);
@@ -192,7 +192,7 @@ class PermitQueueTest {
     }
 
     private List<PermitQueue.Output> request(long nowNanos, String key, Rate rate) {
-        return queue.request(nowNanos, waiter(key, 0), rate, key);
+        return queue.request(nowNanos, waiter(key, 0), null, rate, key);
     }
 
     private static Waiter waiter(String key, long sinceMillis) {

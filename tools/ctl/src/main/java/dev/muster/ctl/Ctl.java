@@ -48,6 +48,7 @@ import picocli.CommandLine.ScopeType;
             ViewsCommand.class,
             EntityCommands.LocksCommand.class,
             WorkflowsCommand.class,
+            LimitsCommand.class,
             MessagesCommand.class,
             JournalCommandGroup.class,
             ClusterCommands.LogLevelCommand.class,

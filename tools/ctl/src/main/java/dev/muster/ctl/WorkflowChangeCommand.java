@@ -252,7 +252,8 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
 
     @Command(
             name = "skip",
-            description = "Treats the step that --step names as completed or, during an undo, as compensated.")
+            description =
+                    "Leaves the step that --step names, or its compensation. A workflow that has been aborted then compensates; workflows show says what would happen.")
     static final class SkipCommand extends WorkflowChangeCommand {
         @Option(names = "--branch", paramLabel = "NAME", description = "Skips only this branch or item of the step.")
         private @Nullable String branch;

@@ -173,7 +173,9 @@ final class WorkflowsCommand extends Subcommand {
         }
     }
 
-    @Command(name = "show", description = "Shows what a workflow is waiting for, its branches and its recent history.")
+    @Command(
+            name = "show",
+            description = "Shows what a workflow is waiting for, its recent history, and what each repair would do.")
     static final class ShowCommand extends WorkflowSubcommand {
         @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type.")
         private String type = "";
@@ -234,6 +236,21 @@ final class WorkflowsCommand extends Subcommand {
                     STEP,
                     Column.of("TIMES", "times"),
                     Column.of("EVENT", "text"));
+            printRepairs(terminal, workflow.path("repairs"));
+        }
+
+        private static void printRepairs(Terminal terminal, JsonNode repairs) {
+            if (repairs.path("undo").asText().isEmpty()) {
+                return;
+            }
+            terminal.printLine("");
+            terminal.printLine("What a repair would do now:");
+            terminal.printLine("  skip: " + repairs.path("skip").asText());
+            terminal.printLine("  undo: " + repairs.path("undo").asText());
+            String assumed = repairs.path("undoAssumingNoEffect").asText();
+            if (!assumed.isEmpty()) {
+                terminal.printLine("  undo --assume-no-effect: " + assumed);
+            }
         }
 
         private static String formatWorkflow(JsonNode row, String typeField, String idField, String absent) {

@@ -7,6 +7,8 @@ import dev.muster.ctl.PaymentShop.Checkout;
 import dev.muster.ctl.PaymentShop.Payment;
 import dev.muster.ctl.PaymentShop.Plan;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowGraph;
@@ -82,6 +84,26 @@ class WorkflowsCommandTest {
         }
     }
 
+    public static final class Booking extends Workflow<Booking, Plan> {
+        public Booking() {
+            step("reserve", plan -> nothing()).undo(plan -> nothing());
+            step("charge", plan -> call(key -> CompletableFuture.failedFuture(new IOException("down"))))
+                    .retry(1, Duration.ofHours(1))
+                    .undo(plan -> nothing());
+        }
+    }
+
+    public static final class Mail extends Workflow<Mail, Plan> {
+        public Mail() {
+            step(
+                            "send",
+                            plan -> call(key -> id().equals("refused")
+                                    ? CompletableFuture.failedFuture(RetryAfter.ofHeader("3600"))
+                                    : CompletableFuture.completedFuture("sent")))
+                    .limit(RateLimit.perSecond("mail", 5));
+        }
+    }
+
     @BeforeAll
     static void start(@TempDir Path data) {
         Shop.writeToken();
@@ -90,6 +112,8 @@ class WorkflowsCommandTest {
                 .entity(Sleeper.class, Sleeper::new)
                 .entity(Refund.class, Refund::new)
                 .entity(Outage.class, Outage::new)
+                .entity(Mail.class, Mail::new)
+                .entity(Booking.class, Booking::new)
                 .start();
     }
 
@@ -117,6 +141,52 @@ class WorkflowsCommandTest {
 
         assertThat(node.entity(Payment.class, "undone").await(Payment.end()).phase())
                 .isEqualTo(Phase.UNDONE);
+    }
+
+    @Test
+    void show_says_what_each_repair_would_do() {
+        node.entity(Booking.class, "b").await(Booking.start(plan));
+        await().atMost(Shop.PATIENCE)
+                .until(() ->
+                        node.entity(Booking.class, "b").await(Booking.status()).phase() == Phase.STUCK);
+        node.entity(Refund.class, "shown").await(Refund.start(plan));
+
+        assertThat(run("show Booking b", 0).out())
+                .contains(
+                        "skip: counts [charge] as completed; the workflow compensates [charge], [reserve], and then ends as undone",
+                        "undo: the workflow waits for the outcome of the call of [charge]",
+                        "undo --assume-no-effect: the workflow compensates [reserve], and then ends as undone");
+        assertThat(run("show Refund shown", 0).out())
+                .contains(
+                        "skip: counts [wait] as completed; the workflow completes",
+                        "undo: the workflow compensates [take], and then ends as undone")
+                .doesNotContain("--assume-no-effect");
+        assertThat(run("show Booking b", 0).out()).contains("stuck").doesNotContain("skip requested");
+    }
+
+    @Test
+    void an_operator_can_end_the_pause_of_a_rate_limit() {
+        assertThat(CtlRun.at(node.webAddress(), "limits", "resume", "mail").out())
+                .contains("was not paused");
+        assertThat(CtlRun.at(node.webAddress(), "limits", "resume", "post").err())
+                .contains("has the rate limit [post]; they have [mail]");
+        node.entity(Mail.class, "refused").await(Mail.start(plan));
+        await().atMost(Shop.PATIENCE)
+                .until(() -> node.entity(Mail.class, "refused")
+                        .await(Mail.status())
+                        .reason()
+                        .contains("pause"));
+        node.entity(Mail.class, "waiting").await(Mail.start(plan));
+        await().atMost(Shop.PATIENCE)
+                .until(() ->
+                        node.entity(Mail.class, "waiting").await(Mail.status()).phase() == Phase.WAITING);
+
+        assertThat(CtlRun.at(node.webAddress(), "limits", "resume", "mail").out())
+                .contains("grants permits again");
+
+        await().atMost(Shop.PATIENCE)
+                .until(() ->
+                        node.entity(Mail.class, "waiting").await(Mail.status()).phase() == Phase.DONE);
     }
 
     @Test
@@ -201,7 +271,9 @@ class WorkflowsCommandTest {
 
         run("skip Checkout c --step prepare --branch tip", 0);
 
-        assertThat(run("show Checkout c", 0).out()).contains("1 of 2 completed");
+        assertThat(run("show Checkout c", 0).out())
+                .contains("0 of 2 completed")
+                .doesNotContainPattern("prepare/tip +stuck");
     }
 
     @Test

@@ -41,7 +41,12 @@ public interface ViewConnections {
 
     /** Returns a text that has the server cancel a statement after a time. */
     static String withTimeout(String sql, long millis) {
-        return "SET LOCAL statement_timeout = " + millis + ";" + Transaction.MARKER + sql;
+        return after("SET LOCAL statement_timeout = " + millis, sql);
+    }
+
+    /** Returns a text that runs two statements in one transaction. */
+    static String after(String first, String second) {
+        return first + ";" + Transaction.MARKER + second;
     }
 
     /** Returns the connections of a store. Views have their own, so that they cannot delay the entities. */

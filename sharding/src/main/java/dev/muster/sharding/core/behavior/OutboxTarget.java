@@ -3,6 +3,7 @@ package dev.muster.sharding.core.behavior;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.request.EntityName;
 
 /**
@@ -37,8 +38,18 @@ public interface OutboxTarget {
     /**
      * Checks that all live releases can read a request that an entity on another node is going to store.
      *
-     * @throws dev.muster.sharding.foundation.codec.ReleaseMismatchException if a release that is running, or may be
+     * @throws ReleaseMismatchException if a release that is running, or may be
      *     rolled back to, could not deliver it
      */
     default void requireReadable(String senderType, EncodedValue request) {}
+
+    /** Returns whether {@link #requireReadable} accepts a request. */
+    default boolean isReadable(String senderType, EncodedValue request) {
+        try {
+            requireReadable(senderType, request);
+            return true;
+        } catch (ReleaseMismatchException unreadable) {
+            return false;
+        }
+    }
 }

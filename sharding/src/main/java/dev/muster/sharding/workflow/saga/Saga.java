@@ -7,6 +7,7 @@ import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -382,6 +383,11 @@ public final class Saga {
         }
     }
 
+    /** Holds back the call that the step function has just returned, until its rate limit has given it a turn. */
+    public void onCallQueued() {
+        awaited = AwaitedInput.RETRY;
+    }
+
     /**
      * Handles an attempt that was not made, because its rate limit has not admitted it. That is no failure.
      *
@@ -717,6 +723,15 @@ public final class Saga {
                 ? "; name the next step with skip, or undo the workflow"
                 : "; skip to the end to complete the workflow, or undo it";
         markStuck(Unicode.truncate(problem, MAX_REASON_LENGTH - remedy.length()) + remedy, AwaitedInput.NONE);
+    }
+
+    /** Returns the completed steps that the current failure has yet to compensate, in that order. */
+    public List<String> stepsToCompensate() {
+        List<String> steps = new ArrayList<>(completedSteps);
+        steps.removeIf(name ->
+                flow.detour() == null ? graph.find(name) != null && !hasCompensation(name) : !name.equals(step));
+        Collections.reverse(steps);
+        return steps;
     }
 
     private boolean hasCompensation(String stepName) {

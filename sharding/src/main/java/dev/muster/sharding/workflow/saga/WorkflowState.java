@@ -3,6 +3,7 @@ package dev.muster.sharding.workflow.saga;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.ProcessState;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param rejection null unless a rejection that was written for the caller has failed the current step or aborted the workflow
  * @param isKeptForRetries whether a caller has waited with a request that would start the erased workflow again
  * @param keyedRunMillis the latest first-attempt time of a {@code run} with an idempotency key, or 0 if there was none
+ * @param origin null unless the workflow is a child, and all members could read its origin when it started
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(
@@ -34,7 +36,8 @@ public record WorkflowState<P>(
         @Nullable Decisions decisions,
         @Nullable Rejection rejection,
         boolean isKeptForRetries,
-        long keyedRunMillis)
+        long keyedRunMillis,
+        @Nullable WorkflowOrigin origin)
         implements ProcessState {
     /**
      * The code of the history's failure. It is stored at the top level, because an earlier version of Muster can
@@ -52,7 +55,7 @@ public record WorkflowState<P>(
     }
 
     public static <P> WorkflowState<P> notStarted() {
-        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, 0);
+        return new WorkflowState<>(null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, 0, null);
     }
 
     /** Returns the plan including the results of steps, or null before the start. */
@@ -119,9 +122,9 @@ public record WorkflowState<P>(
         return fanOut == null ? Stream.of(progress) : fanOut.active().stream().map(FanOutState.ActiveBranch::progress);
     }
 
-    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
+    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis, @Nullable WorkflowOrigin inherited) {
         return new WorkflowState<>(
-                initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis);
+                initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis, inherited);
     }
 
     /** Returns a copy with the given plan. The initial plan is not stored twice. */
@@ -136,13 +139,14 @@ public record WorkflowState<P>(
                 decisions,
                 rejection,
                 isKeptForRetries,
-                keyedRunMillis);
+                keyedRunMillis,
+                origin);
     }
 
     /** Returns what remains of an erased workflow while a {@code run} with an idempotency key may still be retried. */
     public WorkflowState<P> toTombstone() {
         return new WorkflowState<>(
-                null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, keyedRunMillis);
+                null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, keyedRunMillis, null);
     }
 
     /** Returns a copy that records a {@code run}, whose first-attempt time is 0 if it has no idempotency key. */
@@ -157,7 +161,8 @@ public record WorkflowState<P>(
                 decisions,
                 rejection,
                 true,
-                Math.max(keyedRunMillis, firstTriedMillis));
+                Math.max(keyedRunMillis, firstTriedMillis),
+                origin);
     }
 
     /** Returns the code of the rejection that has caused the current failure, or an empty string. */
@@ -189,7 +194,8 @@ public record WorkflowState<P>(
                 decisions,
                 next,
                 isKeptForRetries,
-                keyedRunMillis);
+                keyedRunMillis,
+                origin);
     }
 
     /**
@@ -208,7 +214,8 @@ public record WorkflowState<P>(
                 newDecisions,
                 rejection,
                 isKeptForRetries,
-                keyedRunMillis);
+                keyedRunMillis,
+                origin);
     }
 
     /**

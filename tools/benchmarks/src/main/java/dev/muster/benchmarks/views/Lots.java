@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 final class Lots {
     static final int PER_SELLER = 100;
     static final int INDEXES = 2;
-    static final View<Listing> VIEW = view(() -> {});
+    static final View<Listing> VIEW = view("lots", () -> {});
 
     private static final int WRITES_IN_FLIGHT = 200;
     private static final int MAX_ENTITIES = 1_000_000;
@@ -29,8 +29,8 @@ final class Lots {
 
     private Lots() {}
 
-    static View<Listing> view(Runnable onRow) {
-        return View.ofEvents("lots", Lot.class, Listing.class, (id, listing) -> {
+    static View<Listing> view(String name, Runnable onRow) {
+        return View.ofEvents(name, Lot.class, Listing.class, (id, listing) -> {
                     onRow.run();
                     return Optional.of(listing);
                 })

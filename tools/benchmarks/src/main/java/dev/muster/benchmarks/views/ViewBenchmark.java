@@ -22,10 +22,11 @@ import java.util.function.Supplier;
 
 /** The {@code views} case. Each measurement has a new JVM with default settings, and an empty store. */
 public final class ViewBenchmark {
-    private static final List<String> MODES = List.of("pages", "lag", "writes", "build");
+    private static final List<String> MODES = List.of("pages", "lag", "writes", "build", "requests");
     private static final List<String> STORES = List.of("postgresql", "sqlite");
     private static final List<Integer> PAGE_SIZES = List.of(20, 50);
     private static final int MAX_ROWS = 10_000_000;
+    private static final int BUILDS = 12;
     private static final int IDLE_LOTS = 1000;
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(20);
 
@@ -90,6 +91,7 @@ public final class ViewBenchmark {
                 }
                 case "lag" -> measureLag();
                 case "writes" -> measureWrites();
+                case "requests" -> measureRequestsDuringBuilds();
                 default -> measureBuilds();
             }
         }
@@ -149,6 +151,25 @@ public final class ViewBenchmark {
             repeat(cell, "2", round -> {
                 NamedValues result = node.ask("build", NamedValues.empty(), COMMAND_TIMEOUT);
                 add(round, cell, "rows/s", "view", result.getDouble("rate"));
+            });
+        }
+    }
+
+    private void measureRequestsDuringBuilds() throws IOException, InterruptedException {
+        int entities = options.intValue("entities", new Defaults("20000", "1000"), 1_000_000);
+        String cell = store + ": requests during " + BUILDS + " builds";
+        NamedValues request = NamedValues.empty().with("seconds", seconds("5"));
+        try (BenchProcess node = startNode(cell, entities, false)) {
+            repeat(cell, "2", round -> {
+                for (String subject : RoundOrder.forRound(List.of("view", "no-view"), round)) {
+                    NamedValues result = node.ask(
+                            "requests", request.with("builds", subject.equals("view") ? BUILDS : 0), COMMAND_TIMEOUT);
+                    add(round, cell, "p50 ms", subject, result.getDouble("p50") / 1e3);
+                    add(round, cell, "p99 ms", subject, result.getDouble("p99") / 1e3);
+                    if (subject.equals("view")) {
+                        add(round, cell, "rows/s", subject, result.getDouble("rows"));
+                    }
+                }
             });
         }
     }

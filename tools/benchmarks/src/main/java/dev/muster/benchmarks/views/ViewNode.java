@@ -1,5 +1,6 @@
 package dev.muster.benchmarks.views;
 
+import dev.muster.benchmarks.load.FixedRateLoad;
 import dev.muster.benchmarks.postgresql.ClosedLoopWrites;
 import dev.muster.benchmarks.postgresql.WriteSubject.Writer;
 import dev.muster.benchmarks.process.ChildCommandServer;
@@ -21,7 +22,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class ViewNode {
     static final int IN_FLIGHT = 200;
 
+    private static final int REQUESTS_PER_SECOND = 100;
     private static final int CHECKED_PAGES = 20;
 
     private final Random random = new Random(1);
@@ -50,6 +55,7 @@ public final class ViewNode {
                     .on("pages", child::readPages)
                     .on("lag", child::measureLag)
                     .on("writes", child::writeAccounts)
+                    .on("requests", child::requestDuringBuilds)
                     .on("build", request -> child.build());
         });
     }
@@ -129,7 +135,7 @@ public final class ViewNode {
     private NamedValues build() throws InterruptedException {
         CompletableFuture<Long> startNanos = new CompletableFuture<>();
         View<Listing> view =
-                Lots.view(() -> startNanos.complete(System.nanoTime())).version(++round);
+                Lots.view("lots", () -> startNanos.complete(System.nanoTime())).version(++round);
         node().close();
         node = Lots.node(store).view(view).start();
         Lots.awaitReady(node(), view);
@@ -139,6 +145,27 @@ public final class ViewNode {
             throw new IllegalStateException("The build of " + lots + " entities produced " + rows + " rows");
         }
         return NamedValues.empty().with("rate", lots / seconds);
+    }
+
+    /** Restarts the node with new views, and writes to entities that are not in memory while those are built. */
+    private NamedValues requestDuringBuilds(NamedValues request) throws InterruptedException {
+        LongAdder rows = new LongAdder();
+        Node.Builder builder = Lots.node(store);
+        round++;
+        for (int number = 0; number < request.getInt("builds"); number++) {
+            builder.view(Lots.view("lots-" + number, rows::increment).version(round));
+        }
+        node().close();
+        node = builder.start();
+        LongFunction<CompletionStage<?>> write = number -> Lots.put(node(), random.nextInt(lots), 0);
+        new FixedRateLoad(write).run(REQUESTS_PER_SECOND, Duration.ofSeconds(2));
+        rows.reset();
+        int seconds = request.getInt("seconds");
+        NamedValues result = new FixedRateLoad(write).run(REQUESTS_PER_SECOND, Duration.ofSeconds(seconds));
+        if (result.getInt("failed") > 0) {
+            throw new IllegalStateException(result.getInt("failed") + " requests failed");
+        }
+        return result.with("rows", rows.doubleValue() / seconds);
     }
 
     private List<ViewRow<Listing>> pageOfView(String seller, int size) {
