@@ -76,7 +76,7 @@ class ShardingLayersTest {
             runtime.node:           limit.RateLimitStats
             runtime.overload:       foundation.codec.ShardingStats
             runtime.store:          core.journal
-            runtime.view:           testkit.simulation
+            runtime.view:           testkit.simulation foundation.codec.ShardingStats
             runtime.web:            foundation.json.FailureProblem
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime

@@ -27,10 +27,14 @@ final class LoadLimiter {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
     private static final int MAX_UNCOUNTED_LONG_LOADS = 2;
     private static final int SAMPLES = 8;
+    private static final double TOLERATED_IDLE_SLOWDOWN = 8;
 
     private final int minBound;
     private final int maxBound;
+
+    /** How much slower reads may get while the node serves requests. */
     private final double toleratedSlowdown;
+
     private final Set<Slot> running = new HashSet<>();
     private final Queue<Claim> claims = new ArrayDeque<>();
     private final long[] samples = new long[SAMPLES];
@@ -43,6 +47,9 @@ final class LoadLimiter {
     /** The node on which a load runs. */
     interface Host {
         Platform platform();
+
+        /** Returns whether entities on this node have recently been activated or have written. */
+        boolean isServingRequests();
 
         /** Runs Muster's own short tasks. */
         Executor executor();
@@ -62,10 +69,10 @@ final class LoadLimiter {
 
     /** For entities that have changed, whose rows someone may be waiting for. */
     static LoadLimiter forChanges() {
-        return new LoadLimiter(4, 32, 4);
+        return new LoadLimiter(8, 32, 8);
     }
 
-    /** For builds, retries and polls, which give way at the first sign of contention. */
+    /** For builds, retries and polls, which give way to requests at the first sign of contention. */
     static LoadLimiter forBackground() {
         return new LoadLimiter(1, 16, 1.25);
     }
@@ -107,7 +114,7 @@ final class LoadLimiter {
         return active - Math.min(longOnes, MAX_UNCOUNTED_LONG_LOADS);
     }
 
-    private synchronized void onFirstRead(long nanos) {
+    private synchronized void onFirstRead(Host host, long nanos) {
         samples[sampleCount++] = nanos;
         if (sampleCount < SAMPLES) {
             return;
@@ -115,7 +122,8 @@ final class LoadLimiter {
         sampleCount = 0;
         Arrays.sort(samples);
         long medianNanos = samples[SAMPLES / 2];
-        boolean isQueueing = medianNanos > toleratedSlowdown * baselineNanos;
+        boolean isQueueing =
+                medianNanos > (host.isServingRequests() ? toleratedSlowdown : TOLERATED_IDLE_SLOWDOWN) * baselineNanos;
         baselineNanos = bound == minBound ? medianNanos : Math.min(baselineNanos, medianNanos);
         if (isQueueing) {
             bound = Math.max(minBound, bound / 2);
@@ -150,7 +158,7 @@ final class LoadLimiter {
             long nowNanos = host.platform().nanoTime();
             if (!reads && thread == null) {
                 thread = Thread.currentThread();
-                onFirstRead(nowNanos - progressNanos);
+                onFirstRead(host, nowNanos - progressNanos);
             }
             progressNanos = nowNanos;
             isReading = reads;

@@ -9,6 +9,7 @@ import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.threads.SubscriberThreads;
 import java.time.Duration;
@@ -25,6 +26,7 @@ final class NodeViewHost implements ViewHost {
     /** For one view. It leaves room for included entities, and for calls that have timed out and never return. */
     private static final int MAX_LOAD_THREADS = 1024;
 
+    private static final Duration BUSY_TIME = Duration.ofMillis(250);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final ActorSystem system;
@@ -33,6 +35,9 @@ final class NodeViewHost implements ViewHost {
     private final ViewStore rows;
     private final CommittedStates.Source source;
     private final ExecutorService pool;
+
+    private long seenWork;
+    private long busyUntilNanos = System.nanoTime();
 
     NodeViewHost(ActorSystem system, DatabaseStore entities, ViewStore rows) {
         this.system = system;
@@ -47,6 +52,17 @@ final class NodeViewHost implements ViewHost {
     @Override
     public Platform platform() {
         return Platform.of(system);
+    }
+
+    @Override
+    public synchronized boolean isServingRequests() {
+        long work = ShardingStats.of(system).foregroundWork.sum();
+        long nowNanos = System.nanoTime();
+        if (work != seenWork) {
+            seenWork = work;
+            busyUntilNanos = nowNanos + BUSY_TIME.toNanos();
+        }
+        return nowNanos - busyUntilNanos < 0;
     }
 
     @Override

@@ -59,6 +59,11 @@ final class SimulatedViewHost implements ViewHost, ChangeLog, CommittedStates.So
     }
 
     @Override
+    public boolean isServingRequests() {
+        return true;
+    }
+
+    @Override
     public Platform platform() {
         return node.cluster().scheduler();
     }

@@ -53,6 +53,11 @@ final class TableFiller {
     private static final int MAX_UNWRITTEN_ROWS = 1000;
     private static final int IDS_PER_PAGE = 200;
 
+    /** A pass collects this many results for one commit, or as many as it gets in {@link #PASS_COMMIT_NANOS}. */
+    private static final int PASS_COMMIT_SIZE = 200;
+
+    private static final long PASS_COMMIT_NANOS = Duration.ofSeconds(2).toNanos();
+
     /** Above this number, {@link #UNLISTED} is stored instead of the polled ids, and the next filler scans for them. */
     private static final int MAX_STORED_POLLED_IDS = 200;
 
@@ -198,9 +203,17 @@ final class TableFiller {
             claimSlot(Lane.CHANGES);
             claimSlot(Lane.BACKGROUND);
         }
-        if (!isCommitting) {
+        if (!isCommitting && !isCollecting()) {
             commitIfNeeded();
         }
+    }
+
+    /** Returns whether the next commit should wait for more results of a pass. A commit costs far more than a load. */
+    private boolean isCollecting() {
+        return queue.canStart(Lane.BACKGROUND, loader.maxRunningLoads())
+                && !isCommitDue
+                && unwrittenOutcomes.size() < PASS_COMMIT_SIZE
+                && host.platform().nanoTime() - lastCommitNanos < PASS_COMMIT_NANOS;
     }
 
     private void onChanges(ChangeLog.Batch batch) {
@@ -212,6 +225,7 @@ final class TableFiller {
             oldestMillis = Math.min(oldestMillis, change.storedAt().toEpochMilli());
             if (change.isErasure()) { // The row goes even if the application's code is blocked.
                 loader.forget(change.entityId());
+                isCommitDue = true;
                 addRow(
                         change.entityId(),
                         RowCodec.encodeAbsence(change.entityId(), states.versionOf(change.version())));
@@ -308,7 +322,10 @@ final class TableFiller {
         }
         resume(() -> run(
                 () -> loader.load(load.entityId, load.isRetry, slot).whenComplete((result, failure) -> slot.release()),
-                result -> onLoaded(load, result)));
+                result -> {
+                    isCommitDue |= lane == Lane.CHANGES;
+                    onLoaded(load, result);
+                }));
     }
 
     private void onLoaded(Load load, Loaded result) {

@@ -111,6 +111,11 @@ class LoadLimiterTest implements LoadLimiter.Host {
     }
 
     @Override
+    public boolean isServingRequests() {
+        return true;
+    }
+
+    @Override
     public Platform platform() {
         return (Platform) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Platform.class}, (proxy, method, arguments) -> nowNanos);

@@ -514,6 +514,7 @@ public final class Activation extends EntityMailbox {
                 entities().restartTracker().failureStreak(entityId()).count() > 0;
         isCountedAsActive = true;
         entities().counters().activeEntities.increment();
+        entities().counters().foregroundWork.increment();
     }
 
     private void releaseCapacity() {

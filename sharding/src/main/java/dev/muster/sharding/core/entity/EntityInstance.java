@@ -964,6 +964,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
     private void performOutputs(List<BehaviorOutput> outputs) {
         try {
             encodedWrite = encodeWrite(outputs);
+            if (encodedWrite != null) {
+                entities.counters().foregroundWork.increment();
+            }
             dispatchOutputs(outputs);
         } catch (Throwable thrown) { // Encoding runs user code.
             onEncodingFailed(thrown);

@@ -27,6 +27,8 @@ public final class ShardingStats implements Extension {
     public final LongAdder failures = new LongAdder();
     /** Writes that failed or that the journal rejected. */
     public final LongAdder failedWrites = new LongAdder();
+    /** Activations and writes. Background work yields while this rises. */
+    public final LongAdder foregroundWork = new LongAdder();
     /** Gauge of the entities in memory. */
     public final LongAdder activeEntities = new LongAdder();
 

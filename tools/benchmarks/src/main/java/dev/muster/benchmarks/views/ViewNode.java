@@ -147,7 +147,7 @@ public final class ViewNode {
         return NamedValues.empty().with("rate", lots / seconds);
     }
 
-    /** Restarts the node with new views, and writes to entities that are not in memory while those are built. */
+    /** Restarts the node with new views, and meanwhile activates and writes entities of another type. */
     private NamedValues requestDuringBuilds(NamedValues request) throws InterruptedException {
         LongAdder rows = new LongAdder();
         Node.Builder builder = Lots.node(store);
@@ -157,7 +157,9 @@ public final class ViewNode {
         }
         node().close();
         node = builder.start();
-        LongFunction<CompletionStage<?>> write = number -> Lots.put(node(), random.nextInt(lots), 0);
+        LongFunction<CompletionStage<?>> write =
+                number -> node().entity(AccountEntity.class, "account-" + random.nextInt(lots))
+                        .ask(new AccountEntity.Pay(1));
         new FixedRateLoad(write).run(REQUESTS_PER_SECOND, Duration.ofSeconds(2));
         rows.reset();
         int seconds = request.getInt("seconds");
