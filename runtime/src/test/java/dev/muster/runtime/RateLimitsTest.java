@@ -107,6 +107,14 @@ class RateLimitsTest {
         }
     }
 
+    final class Newsletter extends Workflow<Newsletter, Plan> {
+        Newsletter(Duration deadline) {
+            forEach("send", plan -> orders(400), item -> item, (plan, item) -> call(key -> callProvider("news")))
+                    .limit(FIVE_A_SECOND)
+                    .within(deadline);
+        }
+    }
+
     final class Poller extends Workflow<Poller, Plan> {
         Poller() {
             step("poll", plan -> call(key -> callProvider(plan.order()))).limit(FIVE_A_SECOND);
@@ -340,6 +348,44 @@ class RateLimitsTest {
                                 .await(Wholesale.status())
                                 .phase())
                         .isEqualTo(Phase.DONE));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3600, Long.MAX_VALUE})
+    void a_large_batch_with_time_to_spare_lets_other_workflows_through(long deadlineSeconds) {
+        app = ApplicationKit.of(
+                release(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(10)))
+                        .entity(Newsletter.class, () -> new Newsletter(Duration.ofSeconds(deadlineSeconds))),
+                1);
+        app.entity(Newsletter.class, "n").await(Newsletter.start(new Plan("n")));
+
+        for (String order : orders(10)) {
+            app.advance(Duration.ofSeconds(5));
+            ask(order, Payment.start(new Plan(order)));
+        }
+        app.settle();
+
+        assertThat(orders(10)).allMatch(order -> status(order).phase() == Phase.DONE);
+    }
+
+    @Test
+    void an_overload_ends_beside_work_that_keeps_the_limit_busy() {
+        app = ApplicationKit.of(
+                release(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(10)))
+                        .entity(Poller.class, Poller::new),
+                1);
+        provider = order -> calls.size() == 1
+                ? CompletableFuture.failedFuture(new RetryAfter(Duration.ofSeconds(15)))
+                : CompletableFuture.completedFuture(order);
+        orders(10).forEach(order -> app.entity(Poller.class, order).await(Poller.start(new Plan("poll"))));
+
+        for (String order : orders(20)) {
+            ask(order, Payment.start(new Plan(order)));
+            app.advance(Duration.ofSeconds(4));
+        }
+
+        assertThat(status("0").phase()).isEqualTo(Phase.UNDONE);
+        assertThat(orders(20).subList(5, 20)).allMatch(order -> status(order).phase() == Phase.DONE);
     }
 
     @Test

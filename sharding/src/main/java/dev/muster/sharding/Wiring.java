@@ -12,6 +12,7 @@ import dev.muster.sharding.spi.EntityRuntime;
 import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WaitingReplies;
 import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowSteps;
 import dev.muster.sharding.workflow.StepActions;
@@ -49,6 +50,11 @@ final class Wiring {
             @Override
             public Request<?, RepairPreview> createRepairPreview() {
                 return new Workflow.PreviewRepairs<>();
+            }
+
+            @Override
+            public Request<?, ?> createOriginRequest(WorkflowOrigin origin) {
+                return new Workflow.Inherit<>(origin);
             }
         });
     }

@@ -94,12 +94,12 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
             implements Request<W, WorkflowStatus> {}
 
     @Wire("Workflow.StartChild")
-    record StartChild<W extends Workflow<W, P>, P>(
-            P plan,
-            String parentType,
-            String parentId,
-            int depth,
-            @Nullable WorkflowOrigin origin) implements Request<W, Void> {}
+    record StartChild<W extends Workflow<W, P>, P>(P plan, String parentType, String parentId, int depth)
+            implements Request<W, Void> {}
+
+    /** Gives a child its place under rate limits. It is never stored, so that it cannot prevent a rollback. */
+    @Wire("Workflow.Inherit")
+    record Inherit<W extends Workflow<W, P>, P>(WorkflowOrigin origin) implements Request<W, Void> {}
 
     @Wire("Workflow.ChildEnded")
     record ChildEnded<W extends Workflow<W, P>, P>(
@@ -188,11 +188,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(
                 StartChild.class,
                 start -> runner.onStartAsChild(
-                        ((StartChild<W, P>) start).plan(),
-                        start.parentType(),
-                        start.parentId(),
-                        start.depth(),
-                        start.origin()));
+                        ((StartChild<W, P>) start).plan(), start.parentType(), start.parentId(), start.depth()));
+        addHandler(Inherit.class, inherit -> runner.inputs().onOrigin(inherit.origin()));
         addHandler(
                 ChildEnded.class,
                 end -> runner.inputs()
@@ -694,7 +691,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
                 .startChild(
                         entity(type, id()),
                         self(),
-                        (ownType, depth, origin) -> new StartChild<C, Q>(plan, ownType, id(), depth, origin)));
+                        (ownType, depth) -> new StartChild<C, Q>(plan, ownType, id(), depth)));
     }
 
     /**

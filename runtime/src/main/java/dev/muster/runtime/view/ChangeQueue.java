@@ -50,6 +50,9 @@ final class ChangeQueue {
         boolean isRetry;
         private final Checkpoint checkpoint;
 
+        /** The lane from which it was started. */
+        private @Nullable Lane lane;
+
         private Load(String entityId, boolean isRetry, Checkpoint checkpoint) {
             this.entityId = entityId;
             this.isRetry = isRetry;
@@ -93,14 +96,15 @@ final class ChangeQueue {
         Load load = findNext(lane, maxRunning);
         if (load != null) {
             waitingIn(lane).remove(load.entityId);
+            load.lane = lane;
             running.put(load.entityId, load);
         }
         return load;
     }
 
-    /** Changes leave one load to the background, which heavy writes would otherwise starve. */
+    /** Each lane may always have one load, so that the other cannot starve it. */
     private @Nullable Load findNext(Lane lane, int maxRunning) {
-        if (running.size() < (lane == Lane.CHANGES && !background.isEmpty() ? maxRunning - 1 : maxRunning)) {
+        if (running.size() < maxRunning || running.values().stream().noneMatch(load -> load.lane == lane)) {
             for (Load load : waitingIn(lane).values()) {
                 if (!running.containsKey(load.entityId)) {
                     return load;

@@ -12,13 +12,17 @@ class ChangeQueueTest {
     private final ChangeQueue queue = new ChangeQueue();
 
     @Test
-    void changes_leave_one_load_to_a_build() {
-        queue.add(Lane.CHANGES, List.of("a", "b", "c"), false, START, 0);
-        queue.add(Lane.BACKGROUND, List.of("z"), false, START, Long.MAX_VALUE);
+    void each_lane_gets_one_load_while_the_other_has_taken_all() {
+        queue.add(Lane.CHANGES, List.of("a", "b"), false, START, 0);
+        queue.add(Lane.BACKGROUND, List.of("y", "z"), false, START, Long.MAX_VALUE);
 
-        assertThat(queue.start(Lane.CHANGES, 2).entityId).isEqualTo("a");
-        assertThat(queue.start(Lane.CHANGES, 2)).isNull();
-        assertThat(queue.start(Lane.BACKGROUND, 2).entityId).isEqualTo("z");
+        ChangeQueue.Load change = queue.start(Lane.CHANGES, 1);
+        assertThat(queue.start(Lane.CHANGES, 1)).isNull();
+        assertThat(queue.start(Lane.BACKGROUND, 1).entityId).isEqualTo("y");
+        queue.finish(change);
+
+        assertThat(queue.start(Lane.BACKGROUND, 1)).isNull();
+        assertThat(queue.start(Lane.CHANGES, 1).entityId).isEqualTo("b");
     }
 
     @Test

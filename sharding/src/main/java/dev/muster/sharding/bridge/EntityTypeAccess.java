@@ -7,6 +7,7 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.spi.RepairPreview;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,9 @@ public abstract class EntityTypeAccess {
 
     /** Creates the request that makes a step or branch of any workflow ask its rate limit again. */
     public abstract Request<?, ?> createLimitWakeup(String tag);
+
+    /** Creates the request that gives any child workflow its origin. */
+    public abstract Request<?, ?> createOriginRequest(WorkflowOrigin origin);
 
     /** Creates the request that asks any workflow what its repairs would do. */
     public abstract Request<?, RepairPreview> createRepairPreview();

@@ -8,11 +8,13 @@ import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.limit.RateLimitStats;
 import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.limit.Waiter;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,7 +24,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /** Adds what a node needs if one of its workflows declares a {@link RateLimit}. */
 public final class RateLimitSetup {
@@ -66,17 +67,35 @@ public final class RateLimitSetup {
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             RateLimitStats stats) {
-        Map<String, Consumer<Waiter>> wakers = new HashMap<>();
-        types.stream()
-                .filter(type -> Workflow.class.isAssignableFrom(type.type()))
-                .forEach(type -> wakers.put(type.name(), waiter -> wake(references, type, waiter.id(), waiter.tag())));
-        return new RateLimits(platform, timer, name -> references.entity(RateLimiter.class, name), wakers, stats);
+        Map<String, RateLimits.Recipients> workflowTypes = new HashMap<>();
+        if (types.stream().anyMatch(type -> type.type() == RateLimiter.class)) {
+            types.stream()
+                    .filter(type -> Workflow.class.isAssignableFrom(type.type()))
+                    .forEach(type -> workflowTypes.put(type.name(), new Recipients<>(references, type)));
+        }
+        return new RateLimits(
+                platform, timer, name -> references.entity(RateLimiter.class, name), workflowTypes, stats);
     }
 
-    @SuppressWarnings("unchecked") // Every workflow accepts the request.
-    private static <E extends Entity<E>> void wake(References references, EntityType<E> type, String id, String tag) {
-        references.entity(type.type(), id).tell((Request<E, ?>)
-                EntityTypeAccess.get().createLimitWakeup(tag));
+    @SuppressWarnings("unchecked") // Every workflow accepts the requests.
+    private record Recipients<E extends Entity<E>>(References references, EntityType<E> type)
+            implements RateLimits.Recipients {
+        @Override
+        public void wake(Waiter waiter) {
+            references.entity(type.type(), waiter.id()).tell((Request<E, ?>)
+                    EntityTypeAccess.get().createLimitWakeup(waiter.tag()));
+        }
+
+        /** Earlier versions of Muster lack the request. */
+        @Override
+        public void sendOrigin(String childId, WorkflowOrigin origin) {
+            EntityRef<E> child = references.entity(type.type(), childId);
+            Request<E, ?> request = (Request<E, ?>) EntityTypeAccess.get().createOriginRequest(origin);
+            OutboxTarget target = OutboxTarget.of(child);
+            if (target.isReadable(type.name(), target.encodeRequest(request))) {
+                child.tell(request);
+            }
+        }
     }
 
     /** Returns the names of the limits that the workflows among these types declare. */

@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +57,8 @@ final class PermitQueue {
 
     private static final long LONG_SLEEP_NANOS = Duration.ofSeconds(20).toNanos();
 
+    private static final long FOLLOW_UP_NANOS = Duration.ofSeconds(10).toNanos();
+
     private static final int MAX_AWAKE = 10_000;
 
     /**
@@ -87,8 +88,14 @@ final class PermitQueue {
     /** When each held or woken call times out, earliest first. */
     private final Map<Entry, Long> awakeDeadlines = new LinkedHashMap<>();
 
-    /** When each permit that has not been reported was granted, earliest first. */
-    private final Map<String, Long> openPermits = new LinkedHashMap<>();
+    /** The permits that have not been reported, with the time of their grant, earliest first. */
+    private final Map<String, Timed> openPermits = new LinkedHashMap<>();
+
+    /**
+     * The calls that have not used their wake-up or their permit, with the time at which they are woken once more, earliest
+     * first. Their node may have failed, and their reminders may be far off.
+     */
+    private final Map<String, Timed> followUps = new LinkedHashMap<>();
 
     private long pausedUntilNanos;
     private long entryCount;
@@ -107,6 +114,8 @@ final class PermitQueue {
     record Sleep(Waiter waiter, long delayNanos) implements Output {}
 
     record Wake(Waiter waiter) implements Output {}
+
+    private record Timed(Waiter waiter, long nanos) {}
 
     private static final class Entry {
         private final Waiter waiter;
@@ -153,13 +162,14 @@ final class PermitQueue {
         boolean mayFollowCalls = !windows.isEmpty();
         windows.computeIfAbsent(rate, added -> RateWindow.ofNewRate(added, nowNanos, mayFollowCalls))
                 .onRequested(nowNanos);
+        followUps.remove(waiter.key());
         Entry earlier = entries.get(waiter.key());
         boolean wasAwake = earlier != null && awakeDeadlines.containsKey(earlier);
         remove(waiter.key());
         if (entries.size() >= MAX_QUEUED) {
             return List.of(new Sleep(waiter, reminderDelayNanos(nowNanos, entries.size())));
         }
-        long sinceMillis = earlier == null ? waiter.sinceMillis() : earlier.sinceMillis;
+        long sinceMillis = earlier == null ? waiter.sinceMillis() : Math.min(earlier.sinceMillis, waiter.sinceMillis());
         Entry entry = new Entry(
                 waiter,
                 origin,
@@ -185,6 +195,7 @@ final class PermitQueue {
 
     /** Removes a call that no longer needs a permit. */
     void leave(long nowNanos, long nowMillis, String key) {
+        followUps.remove(key);
         Entry entry = entries.get(key);
         if (entry == null) {
             return;
@@ -225,13 +236,23 @@ final class PermitQueue {
 
     /** Ends a permit. One that has settled already, or that a former owner granted, is ignored. */
     void report(long nowNanos, String permitId, boolean isUsed) {
-        if (openPermits.remove(permitId) == null) {
+        Timed permit = openPermits.remove(permitId);
+        if (permit == null) {
             return;
         }
         if (isUsed) {
             windows.values().forEach(window -> window.onCallMade(nowNanos));
-        } else if (permitId.equals(lastPermitId)) {
+            return;
+        }
+        followUp(nowNanos, permit.waiter());
+        if (permitId.equals(lastPermitId)) {
             windows.values().forEach(RateWindow::revokeLastGrant);
+        }
+    }
+
+    private void followUp(long nowNanos, Waiter waiter) {
+        if (!entries.containsKey(waiter.key())) {
+            followUps.putIfAbsent(waiter.key(), new Timed(waiter, nowNanos + FOLLOW_UP_NANOS));
         }
     }
 
@@ -251,7 +272,7 @@ final class PermitQueue {
 
     /** Returns the calls that sleep, in their order, or none if all of them would soon ask again by themselves. */
     Stream<Waiter> longSleepers(long nowNanos) {
-        return turnNanos(nowNanos, entries.size()) - nowNanos < LONG_SLEEP_NANOS
+        return asleep.stream().noneMatch(entry -> entry.reminderNanos - nowNanos > LONG_SLEEP_NANOS)
                 ? Stream.empty()
                 : asleep.stream().map(entry -> entry.waiter);
     }
@@ -285,6 +306,11 @@ final class PermitQueue {
         List<Output> outputs = new ArrayList<>();
         settleUnreportedPermits(nowNanos);
         expireAwakeCalls(nowNanos, outputs);
+        while (!followUps.isEmpty() && first(followUps).nanos() <= nowNanos) {
+            Waiter waiter = first(followUps).waiter();
+            followUps.remove(waiter.key());
+            outputs.add(new Wake(waiter));
+        }
         while (!held.isEmpty() && nextPermitNanos(nowNanos) <= nowNanos) {
             grant(nowNanos, held.first(), outputs);
         }
@@ -323,7 +349,10 @@ final class PermitQueue {
             dueNanos = Math.min(dueNanos, awakeDeadlines.values().iterator().next());
         }
         if (!openPermits.isEmpty()) {
-            dueNanos = Math.min(dueNanos, openPermits.values().iterator().next() + settleNanos());
+            dueNanos = Math.min(dueNanos, first(openPermits).nanos() + settleNanos());
+        }
+        if (!followUps.isEmpty()) {
+            dueNanos = Math.min(dueNanos, first(followUps).nanos());
         }
         for (RateWindow window : windows.values()) {
             dueNanos = mayDropRate() ? Math.min(dueNanos, window.obsoleteAtNanos()) : dueNanos;
@@ -333,9 +362,9 @@ final class PermitQueue {
 
     /** A permit whose report is lost may have been used at its last moment. */
     private void settleUnreportedPermits(long nowNanos) {
-        for (Iterator<Long> grants = openPermits.values().iterator();
-                grants.hasNext() && grants.next() + settleNanos() <= nowNanos; ) {
-            grants.remove();
+        while (!openPermits.isEmpty() && first(openPermits).nanos() + settleNanos() <= nowNanos) {
+            followUp(nowNanos, first(openPermits).waiter());
+            openPermits.remove(openPermits.keySet().iterator().next());
             windows.values().forEach(window -> window.onCallMade(nowNanos));
         }
     }
@@ -348,6 +377,7 @@ final class PermitQueue {
                 outputs.add(sleep(nowNanos, entry));
             } else {
                 remove(entry.waiter.key());
+                followUp(nowNanos, entry.waiter);
             }
         }
     }
@@ -355,12 +385,13 @@ final class PermitQueue {
     private void grant(long nowNanos, Entry entry, List<Output> outputs) {
         long requestNanos = awakeDeadlines.getOrDefault(entry, 0L) - MAX_HOLD_NANOS;
         remove(entry.waiter.key());
-        if (entry.origin != null && order.onTurn(nowNanos, entry.origin)) {
+        if (entry.origin != null
+                && order.onTurn(nowNanos, entry.origin, turnNanos(nowNanos, entries.size()) - nowNanos)) {
             reorder(nowNanos, entriesByRun.getOrDefault(entry.origin.run(), Set.of()));
         }
         lastPermitId = entry.permitId;
         openPermits.remove(entry.permitId); // Keeps the order if a request was delivered twice.
-        openPermits.put(entry.permitId, nowNanos);
+        openPermits.put(entry.permitId, new Timed(entry.waiter, nowNanos));
         windows.values().forEach(window -> window.onGranted(nowNanos));
         outputs.add(new Grant(entry.waiter.key(), nowNanos - requestNanos));
     }
@@ -397,6 +428,10 @@ final class PermitQueue {
 
     private long nextPermitNanos(long nowNanos) {
         return Math.max(pausedUntilNanos, highest(window -> window.nextPermitNanos(nowNanos, openPermits.size())));
+    }
+
+    private static Timed first(Map<String, Timed> calls) {
+        return calls.values().iterator().next();
     }
 
     private long intervalNanos() {

@@ -43,7 +43,7 @@ public final class RateLimits {
     private final Platform platform;
     private final BiConsumer<Duration, Runnable> timer;
     private final Function<String, EntityRef<RateLimiter>> limiters;
-    private final Map<String, Consumer<Waiter>> wakers;
+    private final Map<String, Recipients> workflowTypes;
     private final RateLimitStats stats;
 
     /** The end of the longest pause that each limit has yet to confirm. */
@@ -53,6 +53,14 @@ public final class RateLimits {
 
     /** Fetches the wake-ups of one type of workflow from one limit; see {@link WakeupRelay}. */
     private record Collector(String limitName, String type) {}
+
+    /** Sends to the workflows of one type. */
+    public interface Recipients {
+        /** Makes a waiting call ask again. */
+        void wake(Waiter waiter);
+
+        void sendOrigin(String childId, WorkflowOrigin origin);
+    }
 
     /** The environment of entities that use rate limits. */
     public interface Host {
@@ -73,18 +81,18 @@ public final class RateLimits {
     /**
      * Creates the access of one node.
      *
-     * @param wakers for each type of workflow that this node can send to, what makes a waiting one ask again
+     * @param workflowTypes those that this node can send to, by name; empty if none of them declares a limit
      */
     public RateLimits(
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             Function<String, EntityRef<RateLimiter>> limiters,
-            Map<String, Consumer<Waiter>> wakers,
+            Map<String, Recipients> workflowTypes,
             RateLimitStats stats) {
         this.platform = platform;
         this.timer = timer;
         this.limiters = limiters;
-        this.wakers = wakers;
+        this.workflowTypes = workflowTypes;
         this.stats = stats;
     }
 
@@ -199,12 +207,25 @@ public final class RateLimits {
     }
 
     boolean canWake(String workflowType) {
-        return wakers.containsKey(workflowType);
+        return workflowTypes.containsKey(workflowType);
     }
 
     void wake(Waiter waiter) {
-        Consumer<Waiter> waker = Objects.requireNonNull(wakers.get(waiter.type()));
-        tryTo("wake a workflow that waits for a rate limit", () -> waker.accept(waiter));
+        Recipients type = Objects.requireNonNull(workflowTypes.get(waiter.type()));
+        tryTo("wake a workflow that waits for a rate limit", () -> type.wake(waiter));
+    }
+
+    /** Returns whether a workflow of this node declares a limit. */
+    public boolean isInUse() {
+        return !workflowTypes.isEmpty();
+    }
+
+    /** Tells a child its origin. If the message is lost, the child's calls are ordered by its own start. */
+    public void sendOrigin(String childType, String childId, WorkflowOrigin origin) {
+        Recipients type = workflowTypes.get(childType);
+        if (type != null) {
+            tryTo("send a child its origin", () -> type.sendOrigin(childId, origin));
+        }
     }
 
     void runAfter(Duration delay, Runnable task) {

@@ -7,13 +7,12 @@ import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Creates the actions that the functions of workflow steps return. {@link Workflow} documents them. */
 public interface ActionFactory {
     /** Creates the request that starts a child workflow. */
     interface ChildStart {
-        Request<?, ?> create(String parentType, int depth, @Nullable WorkflowOrigin origin);
+        Request<?, ?> create(String parentType, int depth);
     }
 
     DeclaredAction ask(EntityRef<?> to, Object request);

@@ -20,6 +20,8 @@ public interface WorkflowRuntime<P> {
     interface Inputs {
         Effect<Void> onStepDeadline(int stepTurn);
 
+        Effect<Void> onOrigin(WorkflowOrigin origin);
+
         Effect<Void> onCallCompleted(String tag, int failuresAtCallStart, String failure, boolean isRejected);
 
         Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code, int textOffset);
@@ -57,7 +59,7 @@ public interface WorkflowRuntime<P> {
 
     Effect<P> onRun(P plan);
 
-    Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth, @Nullable WorkflowOrigin origin);
+    Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth);
 
     Effect<WorkflowStatus> onAwaitEnd();
 

@@ -110,6 +110,20 @@ final class FanOut<P> {
         saga.onStepSucceeded(owner.turn(), context.nowMillis());
     }
 
+    /** Returns whether all branches have been started, and none has ended without effect or is being compensated. */
+    boolean canSucceed() {
+        return !isIncomplete
+                && started == owner.keys().size()
+                && active.stream()
+                        .map(branch -> branch.progress().phase())
+                        .allMatch(phase -> phase == SagaPhase.RUNNING || phase == SagaPhase.DONE);
+    }
+
+    void assumeSuccess() {
+        active.forEach(branch -> completed.add(new CompletedBranch(branch.index(), branch.childType())));
+        abandon();
+    }
+
     private void storeInSaga() {
         List<ActiveBranch> stored = active.stream()
                 .map(branch -> branch.toStored(context.nowMillis()))

@@ -57,7 +57,7 @@ final class MainRun<P> extends StepRun<P> {
     /** A loop counts as new work in each pass, or an endless one would always go first, unless a parent's deadline bounds it. */
     @Override
     WorkflowOrigin origin() {
-        WorkflowOrigin outer = before.origin();
+        WorkflowOrigin outer = context.inheritedOrigin();
         if (outer == null) {
             long run = ((long) context.name().toString().hashCode() << Integer.SIZE) ^ before.startedMillis();
             outer = new WorkflowOrigin(run, before.startedMillis(), 0, 0);

@@ -4,12 +4,11 @@ import dev.muster.sharding.WorkflowAction;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.spi.DeclaredAction;
-import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /** The action that a step function or compensation function returned. Users see it as a {@link WorkflowAction}. */
 public sealed interface StepAction extends DeclaredAction {
@@ -46,9 +45,8 @@ public sealed interface StepAction extends DeclaredAction {
         }
     }
 
-    /** Starts a child workflow with the request that {@code encodeStart} returns for the child's depth and origin. */
-    record StartChild(String typeName, BiFunction<Integer, WorkflowOrigin, EncodedValue> encodeStart)
-            implements StepAction {}
+    /** Starts a child workflow with the request that {@code encodeStart} returns for the child's depth. */
+    record StartChild(String typeName, IntFunction<EncodedValue> encodeStart) implements StepAction {}
 
     record UndoChild() implements StepAction {}
 

@@ -3,7 +3,6 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.spi.ActionFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -35,12 +34,8 @@ public final class StepActions implements ActionFactory {
     public StepAction startChild(EntityRef<?> child, EntityRef<?> parent, ChildStart start) {
         OutboxTarget target = OutboxTarget.of(child);
         String parentType = OutboxTarget.of(parent).entityName().type();
-        return new StepAction.StartChild(target.entityName().type(), (depth, origin) -> {
-            EncodedValue request = target.encodeRequest(start.create(parentType, depth, origin));
-            return target.isReadable(parentType, request)
-                    ? request
-                    : target.encodeRequest(start.create(parentType, depth, null));
-        });
+        return new StepAction.StartChild(
+                target.entityName().type(), depth -> target.encodeRequest(start.create(parentType, depth)));
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.StepInvoker.KeepResult;
 import dev.muster.sharding.workflow.StepResults.Result;
@@ -294,6 +295,25 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             }
         }
         return hasFound;
+    }
+
+    /** The origin may arrive before or after the start. In the second case, calls and children need their new places. */
+    @Override
+    public Effect<Void> onOrigin(WorkflowOrigin origin) {
+        context.onOriginReceived(origin);
+        for (StepRun<P> run : transition.activeRuns()) {
+            LimitedCall unsent = context.calls().findUnsent(run);
+            if (unsent == null
+                    ? mayAskAgain(run)
+                    : !unsent.isRecorded()
+                            && unsent.permit() == null
+                            && !context.calls().isDraining()) {
+                context.calls().askForPermit(run);
+            } else if (run instanceof BranchRun<P> branch && branch.hasChild()) {
+                context.passOnOrigin(branch);
+            }
+        }
+        return new Effect.Done();
     }
 
     private Effect<Void> onWoken(StepRun<P> run) {

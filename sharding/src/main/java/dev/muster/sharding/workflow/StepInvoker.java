@@ -91,7 +91,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     }
 
     private <P> byte[] encodePlan(P plan) {
-        return protocol.encodeState(WorkflowState.<P>notStarted().withInitialPlan(plan, 0, null))
+        return protocol.encodeState(WorkflowState.<P>notStarted().withInitialPlan(plan, 0))
                 .cbor()
                 .bytes();
     }

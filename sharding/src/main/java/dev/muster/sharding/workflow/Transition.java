@@ -110,6 +110,12 @@ final class Transition<P> {
         return fanOut != null && fanOut.hasCompletedLimitedBranch();
     }
 
+    /** Returns the branches of the current step, or null if it is waiting for none. */
+    @Nullable
+    FanOut<P> fanOut() {
+        return fanOut;
+    }
+
     List<BranchRun<P>> allBranches() {
         return branches;
     }
@@ -375,6 +381,12 @@ final class Transition<P> {
         fanOut = null;
     }
 
+    /** Ends the current step as if all its branches had succeeded, for a preview. */
+    void assumeBranchesSucceed() {
+        Objects.requireNonNull(fanOut).assumeSuccess();
+        fanOut = null;
+    }
+
     /** Asks the child of a branch to compensate. It may complete instead if the branch has its own compensation. */
     void undoChild(BranchRun<P> branch) {
         sendToChild(
@@ -415,7 +427,8 @@ final class Transition<P> {
         }
         WorkflowState<P> after = (plan == null ? before : before.withPlan(plan))
                 .withSaga(saga, decisions(pinnedPlans))
-                .withRejection(rejectionCode, rejectionTextOffset);
+                .withRejection(rejectionCode, rejectionTextOffset)
+                .withOrigin(context.inheritedOrigin());
         return new TransitionWriter<>(this, after).prepareWrite();
     }
 
@@ -540,8 +553,8 @@ final class Transition<P> {
                 return new StepAction.Refuse("child workflows may be nested at most " + MAX_CHILD_DEPTH + " deep");
             }
             // Encodes now, because the child's plan is user code.
-            EncodedValue start = child.encodeStart().apply(childDepth(), main.origin());
-            return new StepAction.StartChild(child.typeName(), (depth, origin) -> start);
+            EncodedValue start = child.encodeStart().apply(childDepth());
+            return new StepAction.StartChild(child.typeName(), depth -> start);
         }
         if (action instanceof StepAction.StartBranches start
                 && start.keys().size()
@@ -565,7 +578,7 @@ final class Transition<P> {
         if (run instanceof BranchRun<P> branch) {
             if (action instanceof StepAction.StartChild child) {
                 branch.onChildStarted(child.typeName());
-                sendToChild(branch, child.encodeStart().apply(childDepth(), main.origin()));
+                sendToChild(branch, child.encodeStart().apply(childDepth()));
             } else if (action instanceof StepAction.UndoChild) {
                 undoChild(branch);
             }

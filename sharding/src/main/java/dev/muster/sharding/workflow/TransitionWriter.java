@@ -106,6 +106,10 @@ final class TransitionWriter<P> {
                 && run.action() instanceof StepAction.Call
                 && run.retryDelay() != null) {
             context.calls().askForPermit(run);
+        } else if (run.action() instanceof StepAction.StartChild
+                && run instanceof BranchRun<P> branch
+                && branch.hasChild()) {
+            context.passOnOrigin(branch);
         }
     }
 

@@ -11,7 +11,9 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.spi.WorkflowHost;
+import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
@@ -33,6 +35,9 @@ final class WorkflowContext<P> {
     private final DeferredReplyQueue endWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
     private final DeferredReplyQueue resultWaiters = new DeferredReplyQueue(this::rejectionIfUnknown);
     private final DeferredReplyQueue runWaiters = new DeferredReplyQueue();
+
+    /** The origin that has arrived from a parent, which the next write stores. */
+    private @Nullable WorkflowOrigin receivedOrigin;
 
     WorkflowContext(
             EntityBehavior behavior,
@@ -107,6 +112,25 @@ final class WorkflowContext<P> {
     @SuppressWarnings("unchecked") // Only this package creates the state of a workflow, so it always has this type.
     WorkflowState<P> storedState() {
         return (WorkflowState<P>) behavior.state();
+    }
+
+    @Nullable
+    WorkflowOrigin inheritedOrigin() {
+        return receivedOrigin == null ? storedState().origin() : receivedOrigin;
+    }
+
+    void onOriginReceived(WorkflowOrigin origin) {
+        receivedOrigin = origin;
+    }
+
+    /** Sends the child of a branch its origin, after the commit. */
+    void passOnOrigin(BranchRun<P> branch) {
+        RateLimits limits = environment().rateLimits();
+        if (limits != null && limits.isInUse()) {
+            EntityName child = branch.child();
+            WorkflowOrigin origin = branch.origin();
+            runAfterCommit(() -> limits.sendOrigin(child.type(), child.id(), origin));
+        }
     }
 
     WorkflowStatus statusOf(WorkflowState<P> state) {

@@ -19,7 +19,6 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowHost;
-import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.workflow.saga.ParentLink;
@@ -141,7 +140,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     public Effect<WorkflowStatus> onStart(P plan) {
         P initialPlan = context().storedState().plan();
         if (initialPlan == null) {
-            return start(initialStateOf(plan, null), null).thenReply(context()::statusOf);
+            return start(initialStateOf(plan), null).thenReply(context()::statusOf);
         }
         return isSamePlan(initialPlan, plan)
                 ? new Effect.Reply<>(status())
@@ -168,7 +167,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         WorkflowState<P> state = context().storedState();
         P initialPlan = state.plan();
         if (initialPlan == null) {
-            return thenAwaitOutcome(start(initialStateOf(plan, null).keptForRetries(firstTriedMillis), null));
+            return thenAwaitOutcome(start(initialStateOf(plan).keptForRetries(firstTriedMillis), null));
         } else if (!isSamePlan(initialPlan, plan)) {
             return WorkflowRejections.planMismatch(context().name());
         }
@@ -203,21 +202,20 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public Effect<Void> onStartAsChild(
-            P plan, String parentType, String parentId, int depth, @Nullable WorkflowOrigin origin) {
+    public Effect<Void> onStartAsChild(P plan, String parentType, String parentId, int depth) {
         ParentLink parent = new ParentLink(parentType, parentId, depth, false, false);
         if (context().storedState().plan() != null) {
             return new Effect.Reject<>(context().name() + " was started before its parent could start it");
         }
         try {
-            return start(initialStateOf(plan, origin), parent).thenDone();
+            return start(initialStateOf(plan), parent).thenDone();
         } catch (UnserializableMessage unstorable) { // It is thrown before a write is prepared.
             return new Effect.Reject<>(context().name() + " cannot store its plan: " + unstorable.getMessage());
         }
     }
 
-    private WorkflowState<P> initialStateOf(P plan, @Nullable WorkflowOrigin origin) {
-        return context().storedState().withInitialPlan(plan, context().nowMillis(), origin);
+    private WorkflowState<P> initialStateOf(P plan) {
+        return context().storedState().withInitialPlan(plan, context().nowMillis());
     }
 
     private Persisted<WorkflowState<P>> start(WorkflowState<P> started, @Nullable ParentLink parent) {

@@ -92,7 +92,7 @@ public final class WorkflowStatuses {
                         .toList());
     }
 
-    /** Describes how a workflow goes on after a repair, as a verb phrase. */
+    /** Describes how a workflow goes on after a repair, as a verb phrase. It changes the transition to find out. */
     static <P> String describeSequel(Transition<P> transition) {
         Saga saga = transition.main().saga();
         SagaProgress progress = saga.progress();
@@ -107,20 +107,27 @@ public final class WorkflowStatuses {
         if (!saga.isFailing()) {
             return progress.isBetweenSteps()
                     ? "waits for " + describeWait(transition)
-                    : "continues at [" + progress.step() + "]";
+                    : "moves on to [" + progress.step() + "]";
         }
-        if (transition.hasActiveBranches()) {
-            return "resolves the branches of [" + progress.step() + "], compensates those that count as completed, "
-                    + (steps.isEmpty() ? "and then " : "") + compensation;
+        FanOut<P> fanOut = transition.fanOut();
+        if (fanOut == null) {
+            String wait = describeWait(transition);
+            saga.onStepSucceeded(progress.turn(), transition.context().nowMillis());
+            return "waits for " + wait + ". If that succeeds, it " + describeSequel(transition) + "; otherwise it "
+                    + compensation;
         }
-        StepDefinition<P, ?> step = transition.main().definition();
-        return "waits for " + describeWait(transition) + ". If that succeeds, it "
-                + (detour != null
-                        ? "continues"
-                        : step != null && step.hasCompensation()
-                                ? "compensates [" + progress.step() + "] too"
-                                : "completes if no later step would act")
-                + "; otherwise it " + compensation;
+        String failure = "reverses the branches of [" + progress.step() + "] that have an undo and count as completed, "
+                + (steps.isEmpty() ? "and then " : "") + compensation;
+        if (!fanOut.canSucceed()) {
+            return failure;
+        }
+        boolean isOpen =
+                fanOut.active().stream().anyMatch(branch -> !branch.progress().isFinished());
+        transition.assumeBranchesSucceed();
+        return isOpen
+                ? "resolves the branches of [" + progress.step() + "]. If all succeed, it " + describeSequel(transition)
+                        + "; otherwise it " + failure
+                : describeSequel(transition);
     }
 
     /** Names the first few steps or branches. */

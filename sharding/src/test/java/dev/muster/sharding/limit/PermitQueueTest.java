@@ -169,6 +169,18 @@ class PermitQueueTest {
     }
 
     @Test
+    void a_call_that_has_not_used_its_permit_is_woken_once_more() {
+        request(0, "call", ONE_A_SECOND);
+        queue.advance(0);
+
+        queue.report(SECOND, "call", false);
+
+        assertThat(queue.advance(10 * SECOND)).isEmpty();
+        assertThat(queue.advance(11 * SECOND)).containsExactly(new PermitQueue.Wake(waiter("call", 0)));
+        assertThat(queue.advance(60 * SECOND)).isEmpty();
+    }
+
+    @Test
     void the_number_of_rates_is_bounded() {
         for (int calls = 1; calls <= 20; calls++) {
             request(0, "call " + calls, new Rate(calls, 1000));

@@ -93,6 +93,18 @@ class WorkflowsCommandTest {
         }
     }
 
+    public static final class Delivery extends Workflow<Delivery, Plan> {
+        public Delivery() {
+            step("charge", plan -> nothing()).undo(plan -> nothing());
+            forEach(
+                            "ship",
+                            plan -> List.of("a"),
+                            item -> item,
+                            (plan, item) -> call(key -> CompletableFuture.failedFuture(new IOException("down"))))
+                    .retry(1, Duration.ofHours(1));
+        }
+    }
+
     public static final class Mail extends Workflow<Mail, Plan> {
         public Mail() {
             step(
@@ -113,6 +125,7 @@ class WorkflowsCommandTest {
                 .entity(Refund.class, Refund::new)
                 .entity(Outage.class, Outage::new)
                 .entity(Mail.class, Mail::new)
+                .entity(Delivery.class, Delivery::new)
                 .entity(Booking.class, Booking::new)
                 .start();
     }
@@ -162,6 +175,22 @@ class WorkflowsCommandTest {
                         "undo: the workflow compensates [take], and then ends as undone")
                 .doesNotContain("--assume-no-effect");
         assertThat(run("show Booking b", 0).out()).contains("stuck").doesNotContain("skip requested");
+    }
+
+    @Test
+    void show_foresees_that_a_skip_completes_a_last_step_without_an_undo() {
+        node.entity(Delivery.class, "d").await(Delivery.start(plan));
+        await().atMost(Shop.PATIENCE)
+                .until(() -> node.entity(Delivery.class, "d")
+                                .await(Delivery.status())
+                                .phase()
+                        == Phase.STUCK);
+
+        assertThat(run("show Delivery d", 0).out())
+                .contains(
+                        "skip: counts [ship/a] as completed; the workflow completes",
+                        "If all succeed, it completes; otherwise it reverses");
+        assertThat(run("skip Delivery d --step ship", 0).out()).contains("skip applied (done)");
     }
 
     @Test

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param rejection null unless a rejection that was written for the caller has failed the current step or aborted the workflow
  * @param isKeptForRetries whether a caller has waited with a request that would start the erased workflow again
  * @param keyedRunMillis the latest first-attempt time of a {@code run} with an idempotency key, or 0 if there was none
- * @param origin null unless the workflow is a child, and all members could read its origin when it started
+ * @param origin null unless the workflow is a child that has received it, in an application with rate limits
  */
 @Wire("Workflow.Run")
 public record WorkflowState<P>(
@@ -122,9 +122,9 @@ public record WorkflowState<P>(
         return fanOut == null ? Stream.of(progress) : fanOut.active().stream().map(FanOutState.ActiveBranch::progress);
     }
 
-    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis, @Nullable WorkflowOrigin inherited) {
+    public WorkflowState<P> withInitialPlan(P initialPlan, long startMillis) {
         return new WorkflowState<>(
-                initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis, inherited);
+                initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis, null);
     }
 
     /** Returns a copy with the given plan. The initial plan is not stored twice. */
@@ -141,6 +141,21 @@ public record WorkflowState<P>(
                 isKeptForRetries,
                 keyedRunMillis,
                 origin);
+    }
+
+    public WorkflowState<P> withOrigin(@Nullable WorkflowOrigin inherited) {
+        return new WorkflowState<>(
+                plan,
+                changed,
+                startedMillis,
+                progress,
+                flow,
+                history,
+                decisions,
+                rejection,
+                isKeptForRetries,
+                keyedRunMillis,
+                inherited);
     }
 
     /** Returns what remains of an erased workflow while a {@code run} with an idempotency key may still be retried. */
