@@ -100,7 +100,7 @@ class RateLimitsTest {
     }
 
     /** Has more items than it runs at a time, and runs each in a child. */
-    final class Wholesale extends Workflow<Wholesale, Plan> {
+    static final class Wholesale extends Workflow<Wholesale, Plan> {
         Wholesale() {
             forEach("order", plan -> orders(25), item -> item, (plan, item) -> child(Payment.class, plan))
                     .within(Duration.ofMinutes(1));

@@ -35,14 +35,6 @@ public final class RetryAfter extends RuntimeException {
     private static final Duration DEFAULT_DELAY = Duration.ofSeconds(1);
     private static final Pattern SECONDS = Pattern.compile("\\d+(\\.\\d*)?");
 
-    /** The three forms of a date in HTTP, after their weekday. A year of two digits is at most 50 years ahead. */
-    private static final DateTimeFormatter DATE = new DateTimeFormatterBuilder()
-            .appendPattern("[d MMM uuuu HH:mm:ss z][MMM d HH:mm:ss uuuu][d-MMM-")
-            .appendValueReduced(ChronoField.YEAR, 2, 2, Year.now(ZoneOffset.UTC).getValue() - 49)
-            .appendPattern(" HH:mm:ss z]")
-            .toFormatter(Locale.US)
-            .withZone(ZoneOffset.UTC);
-
     /** The pause, from zero to one hour. */
     private final Duration delay;
 
@@ -68,11 +60,22 @@ public final class RetryAfter extends RuntimeException {
             return new RetryAfter(Duration.ofMillis((long) Math.ceil(Double.parseDouble(text) * 1000)));
         }
         try {
-            Instant end = DATE.parse(text.substring(text.indexOf(' ') + 1), Instant::from);
+            Instant end = dateFormat().parse(text.substring(text.indexOf(' ') + 1), Instant::from);
             return new RetryAfter(Duration.between(Instant.now(), end));
         } catch (DateTimeParseException malformed) {
             return new RetryAfter(DEFAULT_DELAY);
         }
+    }
+
+    /** Reads the three forms of a date in HTTP, after their weekday. A year of two digits is at most 50 years ahead. */
+    private static DateTimeFormatter dateFormat() {
+        return new DateTimeFormatterBuilder()
+                .appendPattern("[d MMM uuuu HH:mm:ss z][MMM d HH:mm:ss uuuu][d-MMM-")
+                .appendValueReduced(
+                        ChronoField.YEAR, 2, 2, Year.now(ZoneOffset.UTC).getValue() - 49)
+                .appendPattern(" HH:mm:ss z]")
+                .toFormatter(Locale.US)
+                .withZone(ZoneOffset.UTC);
     }
 
     /** Returns the pause, from zero to one hour. */

@@ -32,7 +32,8 @@ class DemoRecordingRun {
             for (long millis = 0; !page.locator("#tour").textContent().startsWith("Play"); ) {
                 page.screenshot(
                         new Page.ScreenshotOptions().setPath(FRAMES.resolve(String.format("%07d.png", millis))));
-                page.waitForTimeout(Math.max(1, millis + FRAME_MILLIS - (System.nanoTime() - startNanos) / 1_000_000));
+                page.waitForTimeout(
+                        (double) Math.max(1, millis + FRAME_MILLIS - (System.nanoTime() - startNanos) / 1_000_000));
                 millis = (System.nanoTime() - startNanos) / 1_000_000;
             }
             page.screenshot(new Page.ScreenshotOptions().setPath(FRAMES.resolve("last.png")));

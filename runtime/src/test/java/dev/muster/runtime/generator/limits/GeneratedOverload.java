@@ -230,11 +230,8 @@ public final class GeneratedOverload {
                 return;
             }
             WorkflowStep<Plan, ?> step = stage.kind() == Kind.STEP
-                    ? limited(stage, step(name, action::apply))
-                    : parallel(
-                            name,
-                            limited(stage, branch("a", action::apply)),
-                            limited(stage, branch("b", action::apply)));
+                    ? limited(stage, step(name, action))
+                    : parallel(name, limited(stage, branch("a", action)), limited(stage, branch("b", action)));
             deadline.ifPresent(step::within);
         }
 

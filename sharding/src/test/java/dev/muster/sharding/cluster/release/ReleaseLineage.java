@@ -215,7 +215,7 @@ public final class ReleaseLineage {
         Map<String, Long> totals();
     }
 
-    /** @param query returns the totals; for the workflow, it is the start */
+    /** The query returns the totals; for the workflow, it is the start. */
     public record Hosted(EntityType<?> type, Function<Change, Object> toRequest, Object query, TypeProtocol protocol) {
         public Hosted(EntityType<?> type, Function<Change, Object> toRequest, Object query) {
             this(type, toRequest, query, TestProtocols.of(type));
