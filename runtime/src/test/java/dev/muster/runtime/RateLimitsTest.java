@@ -108,8 +108,13 @@ class RateLimitsTest {
     }
 
     final class Newsletter extends Workflow<Newsletter, Plan> {
-        Newsletter(Duration deadline) {
-            forEach("send", plan -> orders(400), item -> item, (plan, item) -> call(key -> callProvider("news")))
+        Newsletter(int items, int concurrency, Duration deadline) {
+            forEach(
+                            "send",
+                            plan -> orders(items),
+                            item -> item,
+                            (plan, item) -> call(key -> callProvider(plan.order())))
+                    .concurrency(concurrency)
                     .limit(FIVE_A_SECOND)
                     .within(deadline);
         }
@@ -350,14 +355,50 @@ class RateLimitsTest {
                         .isEqualTo(Phase.DONE));
     }
 
-    @ParameterizedTest
-    @ValueSource(longs = {3600, Long.MAX_VALUE})
-    void a_large_batch_with_time_to_spare_lets_other_workflows_through(long deadlineSeconds) {
+    @Test
+    void large_workflows_under_a_deadline_finish_one_after_another() {
+        app = ApplicationKit.of(
+                Node.named("shop").entity(Newsletter.class, () -> new Newsletter(40, 1, Duration.ofMinutes(2))), 1);
+
+        orders(24).forEach(order -> app.entity(Newsletter.class, order).await(Newsletter.start(new Plan(order))));
+        app.settle();
+
+        assertThat(orders(14))
+                .allMatch(order -> app.entity(Newsletter.class, order)
+                                .await(Newsletter.status())
+                                .phase()
+                        == Phase.DONE);
+    }
+
+    @Test
+    void bursts_are_served_in_order_again_after_an_overload() {
+        provider = order -> calls.size() == 1
+                ? CompletableFuture.failedFuture(new RetryAfter(Duration.ofSeconds(14)))
+                : CompletableFuture.completedFuture(order);
+        run(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(12)));
+        List<String> lastBurst = new ArrayList<>();
+
+        for (int tick = 0; tick < 240; tick++) {
+            for (int burst = tick % 60 == 0 ? 40 : 0; burst >= 0; burst--) {
+                String order = tick + "/" + burst;
+                app.entity(Payment.class, order).tell(Payment.start(new Plan(order)));
+                lastBurst.addAll(tick == 180 ? List.of(order) : List.of());
+            }
+            app.advance(Duration.ofMillis(400));
+        }
+
+        assertThat(status("0/1").phase()).isEqualTo(Phase.UNDONE);
+        assertThat(lastBurst).allMatch(order -> status(order).phase() == Phase.DONE);
+    }
+
+    @Test
+    void large_batches_without_a_deadline_let_other_workflows_through() {
         app = ApplicationKit.of(
                 release(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(10)))
-                        .entity(Newsletter.class, () -> new Newsletter(Duration.ofSeconds(deadlineSeconds))),
+                        .entity(Newsletter.class, () -> new Newsletter(200, 10, Duration.ofSeconds(Long.MAX_VALUE))),
                 1);
-        app.entity(Newsletter.class, "n").await(Newsletter.start(new Plan("n")));
+        orders(3).forEach(id -> app.entity(Newsletter.class, id).await(Newsletter.start(new Plan("news"))));
+        app.advance(Duration.ofSeconds(20));
 
         for (String order : orders(10)) {
             app.advance(Duration.ofSeconds(5));

@@ -120,17 +120,15 @@ final class PermitQueue {
     private static final class Entry {
         private final Waiter waiter;
         private final @Nullable WorkflowOrigin origin;
-        private final long sinceMillis;
         private final long number;
         private QueueOrder.Place place;
         private String permitId = "";
         private long reminderNanos;
 
-        private Entry(
-                Waiter waiter, @Nullable WorkflowOrigin origin, long sinceMillis, long number, QueueOrder.Place place) {
+        private Entry(Waiter waiter, @Nullable WorkflowOrigin origin, long number, QueueOrder.Place place) {
             this.waiter = waiter;
             this.origin = origin;
-            this.sinceMillis = sinceMillis;
+
             this.number = number;
             this.place = place;
         }
@@ -169,13 +167,9 @@ final class PermitQueue {
         if (entries.size() >= MAX_QUEUED) {
             return List.of(new Sleep(waiter, reminderDelayNanos(nowNanos, entries.size())));
         }
-        long sinceMillis = earlier == null ? waiter.sinceMillis() : Math.min(earlier.sinceMillis, waiter.sinceMillis());
-        Entry entry = new Entry(
-                waiter,
-                origin,
-                sinceMillis,
-                earlier == null ? entryCount++ : earlier.number,
-                order.placeOf(nowNanos, sinceMillis, origin));
+        Entry entry = earlier == null
+                ? new Entry(waiter, origin, entryCount++, order.placeOf(nowNanos, waiter, origin))
+                : renew(nowNanos, earlier, waiter, origin);
         if (origin != null) {
             entriesByRun.computeIfAbsent(origin.run(), run -> new HashSet<>(2)).add(entry);
         }
@@ -191,6 +185,15 @@ final class PermitQueue {
         awakeDeadlines.put(entry, nowNanos + MAX_HOLD_NANOS);
         windows.values().forEach(RateWindow::onHeld);
         return List.of();
+    }
+
+    /** A call that asks again may name later times, which must not cost it its place. */
+    private Entry renew(long nowNanos, Entry earlier, Waiter asking, @Nullable WorkflowOrigin named) {
+        Waiter waiter = asking.since(Math.min(asking.sinceMillis(), earlier.waiter.sinceMillis()));
+        WorkflowOrigin origin = named == null || earlier.origin == null
+                ? named
+                : named.since(Math.min(named.sinceMillis(), earlier.origin.sinceMillis()));
+        return new Entry(waiter, origin, earlier.number, order.placeOf(nowNanos, waiter, origin));
     }
 
     /** Removes a call that no longer needs a permit. */
@@ -211,7 +214,7 @@ final class PermitQueue {
         for (Entry entry : affected) {
             places.remove(entry);
             NavigableSet<Entry> group = asleep.remove(entry) ? asleep : held.remove(entry) ? held : null;
-            entry.place = order.placeOf(nowNanos, entry.sinceMillis, entry.origin);
+            entry.place = order.placeOf(nowNanos, entry.waiter, entry.origin);
             places.add(entry);
             if (group != null) {
                 group.add(entry);
@@ -386,7 +389,10 @@ final class PermitQueue {
         long requestNanos = awakeDeadlines.getOrDefault(entry, 0L) - MAX_HOLD_NANOS;
         remove(entry.waiter.key());
         if (entry.origin != null
-                && order.onTurn(nowNanos, entry.origin, turnNanos(nowNanos, entries.size()) - nowNanos)) {
+                && order.onTurn(
+                        nowNanos,
+                        entry.origin,
+                        entries.values().stream().flatMap(other -> Stream.ofNullable(other.origin)))) {
             reorder(nowNanos, entriesByRun.getOrDefault(entry.origin.run(), Set.of()));
         }
         lastPermitId = entry.permitId;

@@ -7,22 +7,29 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides the places in a {@link PermitQueue}, so that the turns go to workflows that can finish.
  *
- * <p>The oldest workflow goes first, with all its branches and children. A large one goes to the back after every
- * {@link #TURNS_IN_A_ROW} turns, unless its deadline is near, so that it does not block all others until it ends.
+ * <p>The oldest workflow goes first, with all its branches and children. After {@link #PRIVILEGED_TURNS} turns, a call is
+ * only as old as the step whose deadline it has, or as itself if it has none. A large batch then blocks others only if
+ * its work would otherwise be wasted.
  *
  * <p>Once the queue is longer than a deadline, the oldest workflow that has had no turn is also the one with the least
  * time left, so it would be started and then compensated. When a waiting call misses its deadline, deadlines of that
  * length therefore count as <em>overloaded</em>. The workflows that have such a deadline and have had no turn then share
- * the place of the oldest of them, and the one with the most time left leads them. Not thread safe.
+ * the place of the oldest of them, and the one with the most time left leads them. That order itself makes the end of a
+ * burst miss its deadline, so the overload ends as soon as such workflows no longer have to wait for each other. Not
+ * thread safe.
  */
 @Pure
 final class QueueOrder {
-    static final int TURNS_IN_A_ROW = 32;
+    private static final int PRIVILEGED_TURNS = 32;
+
+    /** An overload ends when this many workflows in a row have started without another one waiting. */
+    private static final int LONE_STARTS = 3;
 
     /** Beyond this number, the least recently seen workflow counts as not having had a turn. */
     private static final int MAX_STARTED = 10_000;
@@ -35,7 +42,6 @@ final class QueueOrder {
     private final Map<Long, Overload> overloads = new HashMap<>();
 
     private long startCount;
-    private long newestMillis;
 
     /** Lower places go first. Among those of one millisecond, workflows that have had a turn lead. */
     record Place(long millis, long rank) {
@@ -44,47 +50,63 @@ final class QueueOrder {
     }
 
     /** A workflow that has had a turn. */
-    private record Started(long sinceMillis, long firstTurnNanos, int turns, Place place) {}
+    private record Started(long sinceMillis, Place place, int turns) {}
 
-    private record Overload(long placeMillis, long endNanos) {}
+    private record Overload(long placeMillis, long endNanos, int loneStarts) {}
 
-    Place placeOf(long nowNanos, long sinceMillis, @Nullable WorkflowOrigin origin) {
-        newestMillis = Math.max(newestMillis, sinceMillis);
-        Started start = origin == null ? null : started.get(origin.run());
-        if (start != null) {
-            boolean queuesAnew =
-                    sinceMillis > Math.max(start.sinceMillis(), start.place().millis());
-            return queuesAnew ? new Place(sinceMillis, start.place().rank()) : start.place();
+    Place placeOf(long nowNanos, Waiter waiter, @Nullable WorkflowOrigin origin) {
+        if (origin == null) {
+            return new Place(waiter.sinceMillis(), Long.MAX_VALUE);
         }
-        Overload overload = origin == null ? null : findOverload(nowNanos, origin);
-        return origin == null || overload == null
-                ? new Place(sinceMillis, Long.MAX_VALUE)
-                : new Place(overload.placeMillis(), Long.MAX_VALUE - origin.deadlineMillis());
+        Started start = started.get(origin.run());
+        Overload overload = findOverload(nowNanos, origin);
+        if (start == null) {
+            return overload == null
+                    ? new Place(origin.sinceMillis(), Long.MAX_VALUE)
+                    : new Place(overload.placeMillis(), Long.MAX_VALUE - origin.deadlineMillis());
+        }
+        long sinceMillis = origin.sinceMillis();
+        if (start.turns() == PRIVILEGED_TURNS && overload == null) {
+            sinceMillis = Math.max(
+                    sinceMillis,
+                    origin.hasDeadline() ? origin.deadlineMillis() - origin.timeoutMillis() : waiter.sinceMillis());
+        }
+        return sinceMillis > start.sinceMillis()
+                ? new Place(sinceMillis, start.place().rank())
+                : start.place();
     }
 
     /**
      * Notes a turn, and returns whether it changes the places of the workflow's other calls.
      *
-     * @param queueNanos how long the calls that are waiting will take
+     * @param waiting the origins of the calls in the queue
      */
-    boolean onTurn(long nowNanos, WorkflowOrigin origin, long queueNanos) {
+    boolean onTurn(long nowNanos, WorkflowOrigin origin, Stream<WorkflowOrigin> waiting) {
         Started before = started.get(origin.run());
-        Overload overload = findOverload(nowNanos, origin);
-        if (before == null) {
-            Place place = new Place(overload == null ? origin.sinceMillis() : overload.placeMillis(), startCount++);
-            started.put(origin.run(), new Started(origin.sinceMillis(), nowNanos, 1, place));
-            if (started.size() > MAX_STARTED) {
-                started.remove(started.keySet().iterator().next());
-            }
-            return true;
+        if (before != null) {
+            started.put(
+                    origin.run(),
+                    new Started(before.sinceMillis(), before.place(), Math.min(before.turns() + 1, PRIVILEGED_TURNS)));
+            return before.turns() == PRIVILEGED_TURNS - 1;
         }
-        int turns = (before.turns() + 1) % TURNS_IN_A_ROW;
-        long neededMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos - before.firstTurnNanos() + queueNanos);
-        boolean yields =
-                turns == 0 && overload == null && (!origin.hasDeadline() || neededMillis < origin.timeoutMillis() / 10);
-        Place place = yields ? new Place(newestMillis + 1, startCount++) : before.place();
-        started.put(origin.run(), new Started(before.sinceMillis(), before.firstTurnNanos(), turns, place));
-        return yields;
+        Overload overload = findOverload(nowNanos, origin);
+        Place place = new Place(overload == null ? origin.sinceMillis() : overload.placeMillis(), startCount++);
+        started.put(origin.run(), new Started(origin.sinceMillis(), place, 1));
+        if (started.size() > MAX_STARTED) {
+            started.remove(started.keySet().iterator().next());
+        }
+        if (overload != null) {
+            boolean isAlone = waiting.noneMatch(
+                    other -> other.timeoutMillis() == origin.timeoutMillis() && !started.containsKey(other.run()));
+            int loneStarts = isAlone ? overload.loneStarts() + 1 : 0;
+            overloads.put(
+                    origin.timeoutMillis(),
+                    new Overload(
+                            overload.placeMillis(),
+                            loneStarts == LONE_STARTS ? nowNanos : overload.endNanos(),
+                            loneStarts));
+        }
+        return true;
     }
 
     /** Notes that a call has left without a turn, and returns whether that changes the places of others. */
@@ -106,7 +128,7 @@ final class QueueOrder {
                 : oldestMillis;
         // While the overload lasts, another call misses its deadline within this time.
         long lengthNanos = Math.min(TimeUnit.MILLISECONDS.toNanos(2 * timeoutMillis), Long.MAX_VALUE / 2);
-        overloads.put(timeoutMillis, new Overload(placeMillis, nowNanos + lengthNanos));
+        overloads.put(timeoutMillis, new Overload(placeMillis, nowNanos + lengthNanos, 0));
         return before == null || placeMillis != before.placeMillis();
     }
 

@@ -79,7 +79,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             String permitId,
             @Nullable WorkflowOrigin origin) implements Request<RateLimiter, Answer> {
         Acquire withoutOrigin() {
-            return new Acquire(waiter, rate, permitId, null);
+            return new Acquire(origin == null ? waiter : waiter.since(origin.sinceMillis()), rate, permitId, null);
         }
     }
 

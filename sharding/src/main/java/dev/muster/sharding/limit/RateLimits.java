@@ -96,17 +96,8 @@ public final class RateLimits {
         this.stats = stats;
     }
 
-    /**
-     * Asks for a permit. The callback runs once, within a few seconds, on any thread.
-     *
-     * @param waitingSinceMillis when this attempt began to wait
-     */
-    public void acquire(
-            RateLimit limit,
-            Waiter waiter,
-            WorkflowOrigin origin,
-            long waitingSinceMillis,
-            Consumer<Decision> callback) {
+    /** Asks for a permit. The callback runs once, within a few seconds, on any thread. */
+    public void acquire(RateLimit limit, Waiter waiter, WorkflowOrigin origin, Consumer<Decision> callback) {
         // The request arrives after this time, so the time for which it is held gives a lower bound for the grant.
         long sentNanos = nanoTime();
         String permitId = waiter.key() + "@" + sentNanos;
@@ -115,7 +106,7 @@ public final class RateLimits {
                 .whenComplete((answer, failure) -> {
                     boolean wasFailing = countersOf(limit.name()).isFailing.getAndSet(failure != null);
                     if (failure != null) {
-                        callback.accept(onUnreachable(limit, waitingSinceMillis, failure, wasFailing));
+                        callback.accept(onUnreachable(limit, waiter, failure, wasFailing));
                     } else if (answer.isGranted()) {
                         callback.accept(new Decision(
                                 new Permit(this, limit, permitId, sentNanos + answer.nanos()), SHORT_SLEEP));
@@ -153,7 +144,7 @@ public final class RateLimits {
         });
     }
 
-    private Decision onUnreachable(RateLimit limit, long waitingSinceMillis, Throwable failure, boolean wasFailing) {
+    private Decision onUnreachable(RateLimit limit, Waiter waiter, Throwable failure, boolean wasFailing) {
         countersOf(limit.name()).failedRequests.increment();
         if (!wasFailing) {
             LOG.warn(
@@ -161,7 +152,7 @@ public final class RateLimits {
                     limit.name(),
                     PipeCalls.unwrapCause(failure).toString());
         }
-        long waitedMillis = platform.currentTimeMillis() - waitingSinceMillis;
+        long waitedMillis = platform.currentTimeMillis() - waiter.sinceMillis();
         return new Decision(
                 null, SHORT_SLEEP.plusMillis(Math.min(Math.max(0, waitedMillis / 4), MAX_UNREACHABLE_SLEEP_MILLIS)));
     }

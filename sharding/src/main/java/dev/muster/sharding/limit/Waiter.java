@@ -9,7 +9,11 @@ import dev.muster.sharding.Wire;
  * @param type the type of its workflow
  * @param id the id of its workflow
  * @param tag identifies the step or branch in the request that wakes the workflow
- * @param sinceMillis when its work began, or when it had to queue anew, which decides the place in the queue
+ * @param sinceMillis when this attempt began to wait, which decides the place of a call without an origin
  */
 @Wire("RateLimit.Waiter")
-public record Waiter(String key, String type, String id, String tag, long sinceMillis) {}
+public record Waiter(String key, String type, String id, String tag, long sinceMillis) {
+    Waiter since(long millis) {
+        return new Waiter(key, type, id, tag, millis);
+    }
+}

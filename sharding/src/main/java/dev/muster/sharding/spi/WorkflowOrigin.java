@@ -16,4 +16,8 @@ public record WorkflowOrigin(long run, long sinceMillis, long deadlineMillis, lo
     public boolean hasDeadline() {
         return deadlineMillis != 0;
     }
+
+    public WorkflowOrigin since(long millis) {
+        return new WorkflowOrigin(run, millis, deadlineMillis, timeoutMillis);
+    }
 }

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The workflow's own saga during a {@link Transition}. */
 final class MainRun<P> extends StepRun<P> {
+    /** A longer timeout counts as none for rate limits. */
+    private static final long ENDLESS_MILLIS = Duration.ofDays(3650).toMillis();
+
     private final WorkflowContext<P> context;
     private final WorkflowState<P> before;
 
@@ -70,9 +73,9 @@ final class MainRun<P> extends StepRun<P> {
         }
         StepDefinition<P, ?> step = definition();
         Duration timeout = step == null ? null : step.timeout();
-        long timeoutMillis = timeout == null ? 0 : Math.min(TimeUnit.MILLISECONDS.convert(timeout), Long.MAX_VALUE / 4);
-        long deadlineMillis = progress.sinceMillis() + timeoutMillis;
-        return timeout != null && (!outer.hasDeadline() || deadlineMillis < outer.deadlineMillis())
+        long timeoutMillis = timeout == null ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.convert(timeout);
+        long deadlineMillis = progress.sinceMillis() + Math.min(timeoutMillis, ENDLESS_MILLIS);
+        return timeoutMillis < ENDLESS_MILLIS && (!outer.hasDeadline() || deadlineMillis < outer.deadlineMillis())
                 ? new WorkflowOrigin(outer.run(), sinceMillis, deadlineMillis, timeoutMillis)
                 : new WorkflowOrigin(outer.run(), sinceMillis, outer.deadlineMillis(), outer.timeoutMillis());
     }

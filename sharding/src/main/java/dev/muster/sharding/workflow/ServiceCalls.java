@@ -145,13 +145,9 @@ final class ServiceCalls {
         boolean keepsPlace =
                 !keepsMissing && target.progress().failures() <= (origin.hasDeadline() ? MAX_RETRIES_IN_PLACE : 0);
         Waiter waiter = new Waiter(
-                target.idempotencyKey(),
-                context.name().type(),
-                context.name().id(),
-                target.tag(),
-                keepsPlace ? origin.sinceMillis() : waitingSinceMillis);
+                target.idempotencyKey(), context.name().type(), context.name().id(), target.tag(), waitingSinceMillis);
         Objects.requireNonNull(context.environment().rateLimits())
-                .acquire(call.limit(), waiter, origin, waitingSinceMillis, call::onDecided);
+                .acquire(call.limit(), waiter, keepsPlace ? origin : origin.since(waitingSinceMillis), call::onDecided);
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.FanOutState;
+import dev.muster.sharding.workflow.saga.NextStep;
 import dev.muster.sharding.workflow.saga.ParentLink;
 import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.SagaHistory;
@@ -12,6 +13,7 @@ import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -96,38 +98,64 @@ public final class WorkflowStatuses {
     static <P> String describeSequel(Transition<P> transition) {
         Saga saga = transition.main().saga();
         SagaProgress progress = saga.progress();
-        List<String> steps = saga.stepsToCompensate();
-        String detour = saga.flow().detour();
-        String end =
-                detour == null ? "ends as undone" : detour.isEmpty() ? "completes" : "continues at [" + detour + "]";
-        String compensation = (steps.isEmpty() ? "" : "compensates " + listSteps(steps) + ", and then ") + end;
-        if (progress.phase() != SagaPhase.RUNNING) {
-            return progress.phase() == SagaPhase.DONE ? "completes" : compensation;
+        if (progress.phase() != SagaPhase.RUNNING || progress.isBetweenSteps() || !saga.isFailing()) {
+            return describePosition(transition);
         }
-        if (!saga.isFailing()) {
-            return progress.isBetweenSteps()
-                    ? "waits for " + describeWait(transition)
-                    : "moves on to [" + progress.step() + "]";
-        }
+        String failure = describeCompensation(saga);
         FanOut<P> fanOut = transition.fanOut();
         if (fanOut == null) {
-            String wait = describeWait(transition);
-            saga.onStepSucceeded(progress.turn(), transition.context().nowMillis());
-            return "waits for " + wait + ". If that succeeds, it " + describeSequel(transition) + "; otherwise it "
-                    + compensation;
+            return "waits for " + describeWait(transition) + ". If that succeeds, it "
+                    + describeSuccess(
+                            transition,
+                            () -> saga.onStepSucceeded(
+                                    progress.turn(), transition.context().nowMillis()))
+                    + "; otherwise it " + failure;
         }
-        String failure = "reverses the branches of [" + progress.step() + "] that have an undo and count as completed, "
-                + (steps.isEmpty() ? "and then " : "") + compensation;
+        failure = "reverses the branches of [" + progress.step() + "] that have an undo and count as completed, "
+                + (saga.stepsToCompensate().isEmpty() ? "and then " : "") + failure;
         if (!fanOut.canSucceed()) {
             return failure;
         }
         boolean isOpen =
                 fanOut.active().stream().anyMatch(branch -> !branch.progress().isFinished());
-        transition.assumeBranchesSucceed();
+        String success = describeSuccess(transition, transition::assumeBranchesSucceed);
         return isOpen
-                ? "resolves the branches of [" + progress.step() + "]. If all succeed, it " + describeSequel(transition)
+                ? "resolves the branches of [" + progress.step() + "]. If all succeed, it " + success
                         + "; otherwise it " + failure
-                : describeSequel(transition);
+                : success;
+    }
+
+    /** The conditions of later steps are not evaluated, because they may depend on the result that is still missing. */
+    private static <P> String describeSuccess(Transition<P> transition, Runnable assumeSuccess) {
+        List<String> conditional = new ArrayList<>();
+        transition.main().saga().setLookahead(step -> {
+            conditional.add(step);
+            return NextStep.at(step);
+        });
+        assumeSuccess.run();
+        return describePosition(transition)
+                + (conditional.isEmpty() ? "" : ", or completes if no later step would act");
+    }
+
+    private static <P> String describePosition(Transition<P> transition) {
+        SagaProgress progress = transition.main().progress();
+        if (progress.phase() != SagaPhase.RUNNING) {
+            return progress.phase() == SagaPhase.DONE
+                    ? "completes"
+                    : describeCompensation(transition.main().saga());
+        }
+        return progress.isBetweenSteps()
+                ? "waits for " + describeWait(transition)
+                : "moves on to [" + progress.step() + "]";
+    }
+
+    private static String describeCompensation(Saga saga) {
+        List<String> steps = saga.stepsToCompensate();
+        String detour = saga.flow().detour();
+        return (steps.isEmpty() ? "" : "compensates " + listSteps(steps) + ", and then ")
+                + (detour == null
+                        ? "ends as undone"
+                        : detour.isEmpty() ? "completes" : "continues at [" + detour + "]");
     }
 
     /** Names the first few steps or branches. */

@@ -105,6 +105,16 @@ class WorkflowsCommandTest {
         }
     }
 
+    public static final class Quote extends Workflow<Quote, Plan> {
+        public Quote() {
+            step("charge", plan -> nothing()).undo(plan -> nothing());
+            step("quote", plan -> call(key -> new CompletableFuture<>()));
+            step("accept", plan -> nothing()).when(plan -> {
+                throw new IllegalStateException("there is no quote yet");
+            });
+        }
+    }
+
     public static final class Mail extends Workflow<Mail, Plan> {
         public Mail() {
             step(
@@ -125,6 +135,7 @@ class WorkflowsCommandTest {
                 .entity(Refund.class, Refund::new)
                 .entity(Outage.class, Outage::new)
                 .entity(Mail.class, Mail::new)
+                .entity(Quote.class, Quote::new)
                 .entity(Delivery.class, Delivery::new)
                 .entity(Booking.class, Booking::new)
                 .start();
@@ -191,6 +202,15 @@ class WorkflowsCommandTest {
                         "skip: counts [ship/a] as completed; the workflow completes",
                         "If all succeed, it completes; otherwise it reverses");
         assertThat(run("skip Delivery d --step ship", 0).out()).contains("skip applied (done)");
+    }
+
+    @Test
+    void show_does_not_evaluate_a_condition_that_needs_the_missing_result() {
+        node.entity(Quote.class, "q").await(Quote.start(plan));
+
+        assertThat(run("show Quote q", 0).out())
+                .contains(
+                        "If that succeeds, it compensates [charge], and then ends as undone, or completes if no later step would act");
     }
 
     @Test
