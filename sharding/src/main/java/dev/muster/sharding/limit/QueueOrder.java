@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -127,7 +126,7 @@ final class QueueOrder {
                 ? before.placeMillis()
                 : oldestMillis;
         // While the overload lasts, another call misses its deadline within this time.
-        long lengthNanos = Math.min(TimeUnit.MILLISECONDS.toNanos(2 * timeoutMillis), Long.MAX_VALUE / 2);
+        long lengthNanos = 2 * timeoutMillis * Rate.NANOS_PER_MILLI;
         overloads.put(timeoutMillis, new Overload(placeMillis, nowNanos + lengthNanos, 0));
         return before == null || placeMillis != before.placeMillis();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.JournalEntry;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -28,7 +29,10 @@ class RecoveryLimitTest {
                 .append(List.of(new JournalEntry(1, "event", 0, "writer")))
                 .join();
         SystemStore store = new SystemStore(
-                memory, new StoreLimits(1, Duration.ZERO, Duration.ZERO, Duration.ZERO), null, Runnable::run);
+                memory,
+                new StoreLimits(1, Duration.ZERO, Duration.ZERO, Duration.ZERO),
+                Platform.Real.INSTANCE,
+                Runnable::run);
 
         assertThat(store.openJournal("a").loadSnapshot()).isCompleted();
 
