@@ -149,7 +149,7 @@ public final class OwnershipEpoch {
         if (state != State.SERVING) {
             return state == State.QUIESCED ? List.of(new OwnershipOutput.Quiesced()) : List.of();
         }
-        state = State.DRAINING;
+        moveTo(State.DRAINING);
         round++;
         deadlineNanos = nowNanos + timeouts.prepareNanos();
         senders.retainAll(members);
@@ -200,7 +200,7 @@ public final class OwnershipEpoch {
         }
         List<NodeId> unfinished = unflushedSenders();
         unflushedStreams.clear();
-        state = State.SERVING;
+        moveTo(State.SERVING);
         return List.of(new OwnershipOutput.Reopen(unfinished));
     }
 
@@ -215,8 +215,8 @@ public final class OwnershipEpoch {
      * Records that the shard is stopping, with or without a prepared hand-off. Locate requests are ignored from now on.
      */
     public void markStopping() {
-        state = State.STOPPED;
         unflushedStreams.clear();
+        moveTo(State.STOPPED);
     }
 
     /** Notifies the senders that the shard has stopped. {@link #markStopping} need not have been called. */
@@ -230,7 +230,7 @@ public final class OwnershipEpoch {
 
     private void quiesceIfFlushed(long nowNanos, List<OwnershipOutput> outputs) {
         if (state == State.DRAINING && unflushedStreams.isEmpty()) {
-            state = State.QUIESCED;
+            moveTo(State.QUIESCED);
             deadlineNanos = nowNanos + timeouts.stopNanos();
             outputs.add(new OwnershipOutput.Quiesced());
         }
@@ -241,5 +241,10 @@ public final class OwnershipEpoch {
     private Integer clearStreamBit(int stream, NodeId node, int streamMask) {
         int remainingMask = node.equals(self) ? 0 : streamMask & ~(1 << stream);
         return remainingMask == 0 ? null : remainingMask;
+    }
+
+    private void moveTo(State next) {
+        state = next;
+        assert unflushedStreams.isEmpty() && (coordinator != null || state == State.STOPPED) : state;
     }
 }

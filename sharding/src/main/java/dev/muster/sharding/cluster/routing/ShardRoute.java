@@ -102,10 +102,10 @@ public final class ShardRoute {
         if (state != State.LOCATING || answeredAttempt != attempt || removedNodes.contains(newOwner)) {
             return List.of();
         }
-        state = State.OPEN;
         hasHeldMessages = false;
         owner = newOwner;
         epoch = newEpoch;
+        moveTo(State.OPEN);
         return List.of(new RouteOutput.Open(newOwner, newEpoch));
     }
 
@@ -118,7 +118,7 @@ public final class ShardRoute {
         if (state == State.DRAINING) {
             return List.of();
         }
-        state = State.DRAINING;
+        moveTo(State.DRAINING);
         return closeRoute();
     }
 
@@ -130,7 +130,7 @@ public final class ShardRoute {
         if (state != State.DRAINING || elapsedPeriodId != gracePeriodId) {
             return List.of();
         }
-        state = State.FLUSHED;
+        moveTo(State.FLUSHED);
         waitStartNanos = nowNanos;
         return List.of(new RouteOutput.Flush(requireOwner(), epoch, round));
     }
@@ -160,8 +160,8 @@ public final class ShardRoute {
     /** A {@link RouteOutput.Close} is needed only if the route was open. */
     private List<RouteOutput> forgetOwner(long nowNanos) {
         boolean wasOpen = state == State.OPEN;
-        state = State.IDLE;
         owner = null;
+        moveTo(State.IDLE);
         if (wasOpen) {
             return closeRoute();
         }
@@ -174,7 +174,7 @@ public final class ShardRoute {
     }
 
     private List<RouteOutput> startLocating(long nowNanos) {
-        state = State.LOCATING;
+        moveTo(State.LOCATING);
         attempt++;
         waitStartNanos = nowNanos;
         locateCount = 1;
@@ -204,5 +204,12 @@ public final class ShardRoute {
             throw new AssertionError("A route in state " + state + " has no owner");
         }
         return owner;
+    }
+
+    private void moveTo(State next) {
+        state = next;
+        assert (owner == null) == (state == State.IDLE || state == State.LOCATING)
+                        && !(state == State.OPEN && hasHeldMessages)
+                : state;
     }
 }

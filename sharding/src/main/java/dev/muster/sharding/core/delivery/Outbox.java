@@ -109,6 +109,13 @@ public final class Outbox {
                 dequeue(message);
             }
         }
+        assert isConsistent();
+    }
+
+    /** Each queue is in exactly one state, and only an unsettled message can have a reply. */
+    private boolean isConsistent() {
+        return readyQueues.size() + backingOffQueues.size() + inFlightCount == queuesByReceiver.size()
+                && unansweredCount() >= queuesByReceiver.size();
     }
 
     private static long estimatedBytesOf(OutgoingMessage message) {
@@ -198,6 +205,7 @@ public final class Outbox {
             inFlightCount++;
             taken.add(queue.messages.getFirst());
         }
+        assert isConsistent();
         return taken;
     }
 

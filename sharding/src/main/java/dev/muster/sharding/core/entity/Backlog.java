@@ -340,6 +340,7 @@ final class Backlog {
         byKey.remove(entry.key());
         running = running == entry ? null : running;
         urgentAsk = urgentAsk == entry ? null : urgentAsk;
+        assert queue.size() >= Math.max(asks.size(), byKey.size()) && queue.isEmpty() == (bytes == 0);
     }
 
     private @Nullable Entry first() {

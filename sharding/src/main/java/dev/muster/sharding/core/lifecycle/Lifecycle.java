@@ -7,6 +7,7 @@ import dev.muster.sharding.core.lifecycle.Input.Poll;
 import dev.muster.sharding.core.lifecycle.Input.Request;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  *  +-- lease is back -- AWAITING_LEASE &lt;-- a remembered entity fails to start without a node lease
  * </pre>
  *
- * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs are handled only in ACTIVE. They are
- * stashed while the entity waits for a store, and refused in BACKING_OFF. A write that the store rejects restarts the
- * entity, like a failed handler. Without a node lease, an entity neither takes the journal fence nor runs
+ * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs
+ * are handled only in ACTIVE. They are stashed while the entity waits for a store, and refused in BACKING_OFF. A write
+ * that the store rejects restarts the entity, like a failed handler. Without a node lease, an entity neither takes the
+ * journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
  * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request.
  *
@@ -60,38 +62,44 @@ public final class Lifecycle {
     private static final List<Output> COMPLETE_WRITE = List.of(Output.COMPLETE_WRITE, Output.FINISH_INPUT);
 
     private Phase phase = Phase.INACTIVE;
+    private Purpose purpose = Purpose.SERVE;
+    private Instance instance = Instance.NONE;
 
     /** A passivation that is waiting for a write or for the queued messages. */
     private @Nullable Control pendingPassivation;
 
-    /** Whether the entity is being recovered only to see if it has work. */
-    private boolean isProbing;
-
-    /** Whether a {@link Control#ACTIVATE} has arrived during the probe. */
-    private boolean isActivationRequested;
+    /** The command that takes effect when the backoff ends. Null in every other phase. */
+    private @Nullable Control afterBackoff;
 
     /** Whether the entity may be erased although it is still on the list of remembered entities. */
     private boolean isErasureUnconfirmed;
 
-    /** Whether the entity is registering after its recovery, and not before it. */
-    private boolean isRegisteringInstance;
-
     /** Whether only requests have caused the registration, so that it need not be retried once they are refused. */
     private boolean isRegisteringForRequests;
 
-    /** Whether the entity starts by itself when its backoff ends. */
-    private boolean isRestartScheduled;
-
+    // A timer outlives the phase that has started it, and one of each kind is enough.
     private boolean isDormancyCheckScheduled;
-
-    /** Whether the current instance has run {@code onActivate} while it was dormant. */
-    private boolean isPreparedForQueries;
-
-    /** Whether {@code onPassivate} has run, and the instance remains only to store the replies that it gave. */
-    private boolean isPassivated;
-
-    /** Whether a {@link Control#CHECK_LEASE} is on its way. One is enough, however often the lease comes and goes. */
     private boolean isLeaseCheckScheduled;
+
+    /** Why the entity was last started. */
+    private enum Purpose {
+        /** To see whether it has work, or to serve reads if it is erased. */
+        PROBE,
+        /** The same, but a {@link Control#ACTIVATE} has arrived during the recovery. */
+        PROBE_THEN_SERVE,
+        SERVE
+    }
+
+    /** Which callbacks the current instance has run. */
+    private enum Instance {
+        NONE,
+        CREATED,
+        /** It has run {@code onActivate} while the entity was dormant. */
+        PREPARED,
+        ACTIVATED,
+        /** It has run {@code onPassivate}, and remains only to store the replies that it gave there. */
+        PASSIVATED
+    }
 
     /** Returns whether an input has to reach a handler, so that probing the entity is not enough. */
     public static boolean requiresActivation(Input input) {
@@ -156,7 +164,7 @@ public final class Lifecycle {
     }
 
     private List<Output> receiveWhileInactive(Input input, Conditions conditions) {
-        isProbing = !revives(input);
+        purpose = revives(input) ? Purpose.SERVE : Purpose.PROBE;
         if (input == OwnWork.PIPE_RESULT) {
             return List.of(Output.COUNT_AS_UNDELIVERED);
         }
@@ -182,7 +190,7 @@ public final class Lifecycle {
             isRegisteringForRequests = input instanceof Request;
             return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
         }
-        if (input == OwnWork.PIPE_RESULT && !isPreparedForQueries) { // It belongs to an earlier instance.
+        if (input == OwnWork.PIPE_RESULT && instance != Instance.PREPARED) { // It belongs to an earlier instance.
             return List.of(Output.COUNT_AS_UNDELIVERED);
         }
         if (input == OwnWork.WAKEUP) {
@@ -205,8 +213,8 @@ public final class Lifecycle {
     private List<Output> receiveWhileWaiting(Input input) {
         if (input != Control.PASSIVATE && input != Control.EVICT) {
             isRegisteringForRequests &= input != Control.ACTIVATE;
-            if (isProbing && phase == Phase.RECOVERING) {
-                isActivationRequested |= input == Control.ACTIVATE;
+            if (isProbing() && phase == Phase.RECOVERING) {
+                purpose = input == Control.ACTIVATE ? Purpose.PROBE_THEN_SERVE : purpose;
                 isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
             }
             return input instanceof Control ? NONE : STASH;
@@ -217,8 +225,10 @@ public final class Lifecycle {
 
     private List<Output> receiveWhileBackingOff(Input input, Conditions conditions) {
         if (input instanceof Control) {
-            phase = Phase.INACTIVE;
-            return receiveWhileInactive(input == Control.END_BACKOFF ? inputAfterBackoff() : input, conditions);
+            // The timer of an earlier backoff may fire first. The mailbox would then close, and drop the later timer.
+            Input command = input == Control.END_BACKOFF ? Objects.requireNonNull(afterBackoff) : input;
+            moveTo(Phase.INACTIVE);
+            return receiveWhileInactive(command, conditions);
         }
         if (input instanceof Request || input == Poll.POLL) {
             return List.of(Output.REFUSE_DURING_BACKOFF);
@@ -226,17 +236,9 @@ public final class Lifecycle {
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }
 
-    /** The timer of an earlier backoff may fire first. The mailbox would then close, and drop the later timer. */
-    private Control inputAfterBackoff() {
-        if (isErasureUnconfirmed) {
-            return Control.RESUME_ERASURE;
-        }
-        return isRestartScheduled ? Control.ACTIVATE : Control.END_BACKOFF;
-    }
-
     private List<Output> receiveWhileAwaitingLease(Input input, Conditions conditions) {
         if (input == Control.PASSIVATE || conditions.isShardStopping()) {
-            phase = Phase.INACTIVE;
+            moveTo(Phase.INACTIVE);
             return receiveWhileInactive(input, conditions);
         }
         if (input instanceof Request || input == Poll.POLL) {
@@ -280,12 +282,13 @@ public final class Lifecycle {
         }
         return concat(
                 List.of(Output.OCCUPY_CAPACITY),
-                !isProbing && conditions.isRemembered() ? register(false) : createInstance());
+                !isProbing() && conditions.isRemembered() ? register() : createInstance());
     }
 
     private List<Output> backOff(boolean startsByItself) {
-        phase = Phase.BACKING_OFF;
-        isRestartScheduled = startsByItself;
+        Control restart = startsByItself ? Control.ACTIVATE : Control.END_BACKOFF;
+        afterBackoff = isErasureUnconfirmed ? Control.RESUME_ERASURE : restart;
+        moveTo(Phase.BACKING_OFF);
         if (isErasureUnconfirmed) {
             return List.of(Output.SCHEDULE_RESUMED_ERASURE);
         }
@@ -293,27 +296,27 @@ public final class Lifecycle {
     }
 
     private boolean shouldBeRemembered(Conditions conditions) {
-        return (!isProbing || isErasureUnconfirmed) && conditions.isRemembered();
+        return (!isProbing() || isErasureUnconfirmed) && conditions.isRemembered();
     }
 
     private boolean hasCommands(Conditions conditions) {
-        return isActivationRequested || conditions.hasQueuedCommands();
+        return purpose == Purpose.PROBE_THEN_SERVE || conditions.hasQueuedCommands();
     }
 
-    private List<Output> register(boolean hasInstance) {
-        phase = Phase.REGISTERING;
-        isRegisteringInstance = hasInstance;
+    private List<Output> register() {
+        moveTo(Phase.REGISTERING);
         return List.of(Output.ADD_TO_REMEMBERED);
     }
 
     private List<Output> continueStart(Conditions conditions) {
         isErasureUnconfirmed = false;
         isRegisteringForRequests = false;
-        return isRegisteringInstance ? activate(conditions) : createInstance();
+        return instance == Instance.NONE ? createInstance() : activate(conditions);
     }
 
     private List<Output> createInstance() {
-        phase = Phase.RECOVERING;
+        instance = Instance.CREATED;
+        moveTo(Phase.RECOVERING);
         return List.of(Output.CREATE_INSTANCE);
     }
 
@@ -331,7 +334,7 @@ public final class Lifecycle {
      * @param isErased whether the entity was erased and has stored nothing since
      */
     public List<Output> onRecovered(boolean hasDueWork, boolean isErased, Conditions conditions) {
-        if (!isProbing || hasDueWork || hasCommands(conditions)) {
+        if (!isProbing() || hasDueWork || hasCommands(conditions)) {
             return finishStart(conditions);
         }
         if (isErasureUnconfirmed) {
@@ -348,41 +351,42 @@ public final class Lifecycle {
     }
 
     private List<Output> finishStart(Conditions conditions) {
-        return isProbing ? revive(conditions) : activate(conditions);
+        return isProbing() ? revive(conditions) : activate(conditions);
     }
 
     /** Activates the instance that has so far only probed the entity or served reads. */
     public List<Output> revive(Conditions conditions) {
-        isProbing = false;
-        return conditions.isRemembered() ? register(true) : activate(conditions);
+        purpose = Purpose.SERVE;
+        return conditions.isRemembered() ? register() : activate(conditions);
     }
 
     private List<Output> activate(Conditions conditions) {
         if (!conditions.hasLease()) {
-            phase = Phase.RECOVERING;
+            moveTo(Phase.RECOVERING);
             return List.of(Output.FAIL_START_WITHOUT_LEASE);
         }
-        phase = Phase.ACTIVE;
-        isActivationRequested = false;
-        return List.of(isPreparedForQueries ? Output.END_DORMANCY : Output.RUN_ON_ACTIVATE);
+        Output start = instance == Instance.PREPARED ? Output.END_DORMANCY : Output.RUN_ON_ACTIVATE;
+        instance = Instance.ACTIVATED;
+        moveTo(Phase.ACTIVE);
+        return List.of(start);
     }
 
     private List<Output> becomeDormant(Conditions conditions) {
-        phase = Phase.DORMANT;
+        moveTo(Phase.DORMANT);
         return concat(List.of(Output.BECOME_DORMANT), conditions.isRemembered() ? checkDormancyLater() : NONE);
     }
 
     /** Is called before a request reaches a query handler of a dormant entity. Requires a node lease. */
     public List<Output> beforeDormantQuery() {
-        if (isPreparedForQueries) {
+        if (instance == Instance.PREPARED) {
             return NONE;
         }
-        isPreparedForQueries = true;
+        instance = Instance.PREPARED;
         return List.of(Output.PREPARE_FOR_QUERIES);
     }
 
     private List<Output> passivateDormant() {
-        List<Output> callback = isPreparedForQueries ? List.of(Output.RUN_ON_PASSIVATE) : NONE;
+        List<Output> callback = instance == Instance.PREPARED ? List.of(Output.RUN_ON_PASSIVATE) : NONE;
         return concat(callback, deactivate());
     }
 
@@ -400,12 +404,12 @@ public final class Lifecycle {
 
     /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
     public List<Output> onStartFailed(boolean isForLackOfLease, Conditions conditions) {
-        isProbing &= !hasCommands(conditions);
+        purpose = hasCommands(conditions) ? Purpose.SERVE : purpose;
         // A missing lease is not the entity's failure, so it causes no backoff. It may also be why the list of
         // remembered entities has failed. With a lease, only the backoff paces the retries of a remembered entity.
         boolean isFailure = shouldBeRemembered(conditions) ? conditions.hasLease() : !isForLackOfLease;
         // Refused requests must not bring an erased entity back. If the entity is listed, the list activates it.
-        isProbing |= phase == Phase.REGISTERING && isRegisteringForRequests;
+        purpose = phase == Phase.REGISTERING && isRegisteringForRequests ? Purpose.PROBE : purpose;
         isRegisteringForRequests = false;
         List<Output> stop = isFailure ? deactivateAfterFailure(conditions) : deactivateWithoutLease(conditions);
         return concat(stop, List.of(Output.REFUSE_QUEUED_AS_START_FAILED));
@@ -417,7 +421,7 @@ public final class Lifecycle {
     }
 
     private List<Output> awaitLease() {
-        phase = Phase.AWAITING_LEASE;
+        moveTo(Phase.AWAITING_LEASE);
         if (isLeaseCheckScheduled) {
             return NONE;
         }
@@ -431,7 +435,7 @@ public final class Lifecycle {
             return NONE;
         }
         if (conditions.isShardStopping()) {
-            phase = Phase.INACTIVE;
+            moveTo(Phase.INACTIVE);
             return NONE;
         }
         return conditions.hasLease() ? start(conditions) : awaitLease();
@@ -445,7 +449,7 @@ public final class Lifecycle {
 
     /** Is called while an output is being performed, when the instance has started a write. */
     public void onWriteStarted() {
-        phase = Phase.WRITING;
+        moveTo(Phase.WRITING);
     }
 
     /**
@@ -454,12 +458,12 @@ public final class Lifecycle {
      * @param isMarking whether it has asked the list of remembered entities to mark the entity, and not erased any data yet
      */
     public void onErasureStarted(boolean isMarking) {
-        phase = isMarking ? Phase.MARKING : Phase.ERASING;
         isErasureUnconfirmed = isMarking;
+        moveTo(isMarking ? Phase.MARKING : Phase.ERASING);
     }
 
     private List<Output> eraseData() {
-        phase = Phase.ERASING;
+        moveTo(Phase.ERASING);
         return List.of(Output.ERASE_DATA);
     }
 
@@ -468,16 +472,18 @@ public final class Lifecycle {
         if (phase != Phase.WRITING) {
             return NONE;
         }
-        phase = Phase.ACTIVE;
+        moveTo(Phase.ACTIVE);
         return List.of(Output.REFUSE_UNSTARTED_WRITE);
     }
 
     private List<Output> endWrite(boolean isCommitted) {
-        phase = Phase.ACTIVE;
+        moveTo(Phase.ACTIVE);
         if (!isCommitted) {
             return List.of(Output.FAIL_REJECTED_WRITE);
         }
-        return isPassivated ? concat(COMPLETE_WRITE, List.of(Output.CHECK_PASSIVATION)) : COMPLETE_WRITE;
+        return instance == Instance.PASSIVATED
+                ? concat(COMPLETE_WRITE, List.of(Output.CHECK_PASSIVATION))
+                : COMPLETE_WRITE;
     }
 
     /** A remembered entity leaves the shard's list before the erasure is acknowledged, so that it is not restarted. */
@@ -486,15 +492,15 @@ public final class Lifecycle {
     }
 
     private List<Output> unregister() {
-        phase = Phase.UNREGISTERING;
         isErasureUnconfirmed = true;
+        moveTo(Phase.UNREGISTERING);
         return List.of(Output.ERASE_FROM_REMEMBERED);
     }
 
     /** A resumed erasure has no caller. */
     private List<Output> finishErasure(Conditions conditions) {
         isErasureUnconfirmed = false;
-        return isProbing
+        return isProbing()
                 ? concat(List.of(Output.WITHDRAW_WAKEUP), onErasureCompleted(conditions))
                 : List.of(Output.COMPLETE_ERASURE);
     }
@@ -510,7 +516,7 @@ public final class Lifecycle {
         if (!conditions.hasQueuedRequests()) {
             return concat(stop, List.of(Output.CLEAR_QUEUE));
         }
-        isProbing = !conditions.hasQueuedCommands();
+        purpose = conditions.hasQueuedCommands() ? Purpose.SERVE : Purpose.PROBE;
         isRegisteringForRequests = true;
         pendingPassivation = passivation;
         return concat(stop, start(conditions));
@@ -539,11 +545,11 @@ public final class Lifecycle {
     }
 
     private List<Output> restart() {
-        return concat(closeInstance(), createInstance());
+        return concat(List.of(Output.CLOSE_INSTANCE), createInstance());
     }
 
     private List<Output> restartLater(Conditions conditions) {
-        return conditions.isShardStopping() ? NONE : backOff(!isProbing);
+        return conditions.isShardStopping() ? NONE : backOff(!isProbing());
     }
 
     /** The stored state is unknown, and this node may no longer be the owner. */
@@ -607,14 +613,14 @@ public final class Lifecycle {
     /** Deactivates an entity whose {@code onPassivate} has run, unless it is still storing the replies from there. */
     public List<Output> finishPassivation(Conditions conditions) {
         if (isWriting()) {
-            isPassivated = true;
+            instance = Instance.PASSIVATED;
             return NONE;
         }
         // During a hand-off, the entity stays on the list so that the next owner starts it.
         List<Output> unregister = conditions.isRemembered() && !conditions.isShardStopping()
                 ? List.of(Output.REMOVE_FROM_REMEMBERED)
                 : NONE;
-        if (!isPassivated) {
+        if (instance != Instance.PASSIVATED) {
             return concat(unregister, deactivate());
         }
         // A wake-up may have been stashed during the write.
@@ -622,16 +628,38 @@ public final class Lifecycle {
     }
 
     private List<Output> deactivate() {
-        phase = Phase.INACTIVE;
         pendingPassivation = null;
-        isActivationRequested = false;
-        return concat(closeInstance(), List.of(Output.RELEASE_CAPACITY));
+        purpose = isProbing() ? Purpose.PROBE : Purpose.SERVE;
+        instance = Instance.NONE;
+        moveTo(Phase.INACTIVE);
+        return List.of(Output.CLOSE_INSTANCE, Output.RELEASE_CAPACITY);
     }
 
-    private List<Output> closeInstance() {
-        isPassivated = false;
-        isPreparedForQueries = false;
-        return List.of(Output.CLOSE_INSTANCE);
+    private boolean isProbing() {
+        return purpose != Purpose.SERVE;
+    }
+
+    /** Every transition ends here, after it has set the data of the next phase. */
+    private void moveTo(Phase next) {
+        phase = next;
+        afterBackoff = next == Phase.BACKING_OFF ? afterBackoff : null;
+        assert isConsistent() : List.of(phase, purpose, instance, isErasureUnconfirmed);
+    }
+
+    private boolean isConsistent() {
+        boolean isLoaded = instance == Instance.CREATED || instance == Instance.PREPARED;
+        boolean isServing = !isProbing() && (instance == Instance.ACTIVATED || instance == Instance.PASSIVATED);
+        return switch (phase) {
+            case INACTIVE, AWAITING_LEASE -> instance == Instance.NONE;
+            case BACKING_OFF -> instance == Instance.NONE && afterBackoff != null;
+            case REGISTERING -> !isProbing() && (instance == Instance.NONE || isLoaded);
+            case RECOVERING -> isLoaded;
+            case DORMANT -> isLoaded && purpose == Purpose.PROBE && !isErasureUnconfirmed;
+            case ACTIVE, WRITING -> isServing && !isErasureUnconfirmed;
+            case MARKING -> isServing && isErasureUnconfirmed;
+            case ERASING -> isServing;
+            case UNREGISTERING -> (isProbing() ? isLoaded : isServing) && isErasureUnconfirmed;
+        };
     }
 
     private static List<Output> concat(List<Output> first, List<Output> second) {

@@ -108,6 +108,8 @@ public final class Saga {
 
     /** Returns the current state in the form in which it is stored. */
     public SagaProgress progress() {
+        assert step.isEmpty() || phase == SagaPhase.RUNNING || phase == SagaPhase.UNDOING : step;
+        assert phase != SagaPhase.UNDONE || completedSteps.isEmpty() : completedSteps;
         return new SagaProgress(
                 phase,
                 step,
