@@ -505,6 +505,7 @@
               dev.muster.sharding.core.delivery,
               dev.muster.sharding.core.entity,
               dev.muster.sharding.core.journal,
+              dev.muster.sharding.core.keyed,
               dev.muster.sharding.core.lifecycle,
               dev.muster.sharding.core.storage,
               dev.muster.sharding.foundation,

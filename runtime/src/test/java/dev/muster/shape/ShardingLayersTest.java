@@ -39,7 +39,9 @@ class ShardingLayersTest {
             core.delivery:           foundation.* core.journal
             core.behavior:           foundation.* spi core.delivery
             core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
-            core.entity:             foundation.* core.behavior core.delivery core.journal core.lifecycle core.storage
+            core.keyed:              foundation.* core.behavior core.delivery
+            core.entity:             foundation.* core.behavior core.delivery core.journal core.keyed
+            core.entity:             core.lifecycle core.storage
             limit:                   foundation.* core.behavior spi.WorkflowOrigin
             workflow.saga:           spi core.behavior
             workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga

@@ -20,13 +20,10 @@ import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyReuse;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeliveryTracker {
     /** How far a caller's clock may be ahead of this node's clock. */
-    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+    public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
     /**
      * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
@@ -101,63 +98,15 @@ public final class DeliveryTracker {
         this.seed = seed;
     }
 
-    /**
-     * Answers a duplicate with its stored reply, or rejects a request whose key is unusable. Otherwise a keyed request
-     * becomes the current input.
-     *
-     * @return true if the request has been answered, and false if its handler must run
-     */
-    public boolean tryAnswerWithoutHandler(
-            RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
-        currentInput = null;
-        if (delivery.key() instanceof IdempotencyKey key) {
-            return tryAnswerWithoutHandler(key, delivery, request, handlers, nowMillis);
-        }
-        if (delivery.key() instanceof OutboxMessageKey key) {
-            EncodedReply answer = deliveryState == null ? null : deliveryState.findReplyIfDuplicate(key);
-            if (answer == null) {
-                currentInput = new KeyedMessage(key, request.getClass());
-                return false;
-            }
-            delivery.replyTo().replyEncoded(answer);
-            return true;
-        }
-        return false;
+    /** Makes a new keyed request the current input, so that the next write stores its reply. */
+    public void beginRequest(@Nullable DeliveryKey key, Class<?> request) {
+        currentInput = key instanceof IdempotencyKey idempotent
+                ? new IdempotentRequest(idempotent, request)
+                : key instanceof OutboxMessageKey message ? new KeyedMessage(message, request) : null;
     }
 
-    private boolean tryAnswerWithoutHandler(
-            IdempotencyKey key, RequestDelivery delivery, Object request, HandlerRegistry handlers, long nowMillis) {
-        StoredReply storedReply = deliveryState == null ? null : deliveryState.findStoredReply(key);
-        if (storedReply != null) {
-            IdempotencyKey first = handlers.keyToCompare(storedReply.key(), key, request);
-            EncodedReply refusal = KeyReuse.check(protocol, first, storedReply.requestName(), delivery, request);
-            delivery.replyTo().replyEncoded(refusal == null ? storedReply.answer() : refusal);
-        } else if (deliveryState != null
-                && deliveryState.mayHaveEvictedReply(key)
-                && !handlers.isRepeatedStart(request)) {
-            // This check precedes the next one, whose rejection would imply that the request has never run.
-            delivery.replyTo()
-                    .fail(
-                            ReplyStatus.FORGOTTEN,
-                            delivery.label()
-                                    + " has discarded replies that are newer than the first attempt with the idempotency key ["
-                                    + key.text() + "], so it is not known whether this request has run");
-        } else if (key.firstTriedMillis() > nowMillis + MAX_CLOCK_SKEW.toMillis()) {
-            String text = delivery.label() + " received the idempotency key [" + key.text()
-                    + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute";
-            delivery.replyTo().replyEncoded(FailureCodec.keyFromTheFuture(text));
-        } else if (!handlers.admitKeyedRequest(request, key.firstTriedMillis())) {
-            delivery.replyTo()
-                    .fail(
-                            ReplyStatus.FORGOTTEN,
-                            delivery.label()
-                                    + " has been erased since the first attempt with the idempotency key [" + key.text()
-                                    + "], so it is not known whether this request has run");
-        } else {
-            currentInput = new IdempotentRequest(key, request.getClass());
-            return false;
-        }
-        return true;
+    public @Nullable DeliveryState state() {
+        return deliveryState;
     }
 
     /** Makes a due reminder the current input, so that the next write removes or reschedules it. */

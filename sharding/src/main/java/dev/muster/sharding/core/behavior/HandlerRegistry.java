@@ -7,7 +7,6 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -170,23 +169,15 @@ public final class HandlerRegistry {
                         code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason, outcome));
     }
 
-    /**
-     * Returns the key whose content a copy of a request must have. That is the first key, unless the copy repeats the
-     * start of a process: a release that changes the components of a plan also changes the fingerprint of a true retry.
-     */
-    public IdempotencyKey keyToCompare(IdempotencyKey first, IdempotencyKey copy, Object request) {
-        return copy.hasOtherContentThan(first) && isRepeatedStart(request) ? copy : first;
-    }
-
     /** See {@link TaggedReplyHandler#isRepeatedStart}. */
-    boolean isRepeatedStart(Object request) {
+    public boolean isRepeatedStart(Object request) {
         return responseHandlers != null
                 && responseHandlers.tagged != null
                 && responseHandlers.tagged.isRepeatedStart(request);
     }
 
     /** See {@link TaggedReplyHandler#admitKeyedRequest}. */
-    boolean admitKeyedRequest(Object request, long firstTriedMillis) {
+    public boolean admitKeyedRequest(Object request, long firstTriedMillis) {
         return responseHandlers == null
                 || responseHandlers.tagged == null
                 || responseHandlers.tagged.admitKeyedRequest(request, firstTriedMillis);

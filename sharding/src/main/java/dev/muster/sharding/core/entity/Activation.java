@@ -7,6 +7,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.lifecycle.Conditions;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Input.Control;

@@ -11,6 +11,8 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -173,7 +175,9 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
 
     /** Returns whether a caller's request is a copy of a parked one, so that it will not reach a handler. */
     boolean isParked(RequestDelivery delivery) {
-        return parked != null && parked.hasKeyOf(delivery);
+        return parked != null
+                && delivery.key() instanceof IdempotencyKey
+                && parked.find(Objects.requireNonNull(KeyedRequestId.of(delivery))) != null;
     }
 
     ParkedRequests getOrCreateParked() {
@@ -751,7 +755,7 @@ final class EntityInstance implements BehaviorOutput.Handler, WriteEncoder.Write
                 }
                 deferredReplies.add(output.replies(), delivery, requestTypeOf(delivery));
             } else {
-                getOrCreateParked().add(id, output.replies(), delivery, requestTypeOf(delivery));
+                getOrCreateParked().add(output.replies(), delivery, requestTypeOf(delivery));
             }
             Duration delay = output.replies().rejectCallersAtDeadline();
             if (delay != null) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;

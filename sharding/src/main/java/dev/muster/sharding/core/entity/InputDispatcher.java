@@ -1,12 +1,10 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
-import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
 import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -55,14 +53,7 @@ final class InputDispatcher {
 
     /** Answers an outbox message for a dormant entity. Returns false, and has done nothing, if it needs a handler. */
     boolean tryAnswerLateCopy(EntityInstance instance, RequestDelivery delivery) {
-        DeliveryTracker tracker = instance.getOrCreateTracker();
-        boolean isAnswered = tracker.tryAnswerWithoutHandler(
-                delivery,
-                delivery.request(),
-                instance.behavior().handlers(),
-                instance.mailbox().platform().currentTimeMillis());
-        tracker.clearCurrentInput();
-        return isAnswered;
+        return admission.tryTakeCopy(delivery, delivery.request(), instance);
     }
 
     /** Sends the pending messages and fires a due reminder. Requires a node lease. */
@@ -95,10 +86,6 @@ final class InputDispatcher {
         }
         if (delivery.key() instanceof WatchKey key) {
             instance.handlePoll(delivery, key, request);
-            return;
-        }
-        if (delivery.key() instanceof OutboxMessageKey key
-                && !admission.admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker())) {
             return;
         }
         instance.handleRequest(delivery, request);

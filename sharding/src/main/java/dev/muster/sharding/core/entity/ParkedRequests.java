@@ -8,14 +8,18 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.KeyedRequests;
+import dev.muster.sharding.core.keyed.KeyedRequests.Original;
+import dev.muster.sharding.core.keyed.ParkedRequest;
+import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.KeyReuse;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -80,25 +84,19 @@ final class ParkedRequests {
         return calls;
     }
 
-    void add(KeyedRequestId id, DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
-        queue.addKeyed(register(new Parked(id, queue, delivery.key(), requestType), delivery));
+    void add(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        queue.addKeyed(register(new Parked(Original.of(delivery, requestType), queue), delivery));
     }
 
     /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
-    void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery, Object request) {
-        Parked parked = new Parked(unstored.id(), new DeferredReplyQueue(), unstored.key(), unstored.requestType());
-        EncodedReply refusal = parked.checkReuse(delivery, request);
-        if (refusal == null) {
-            register(parked, delivery).setReply(null, unstored.reply());
-            parked.release();
-        } else {
-            mailbox.shard().unstoredReplies().add(unstored);
-            delivery.replyTo().replyEncoded(refusal);
-        }
+    void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery) {
+        Parked parked = register(new Parked(unstored.original(), new DeferredReplyQueue()), delivery);
+        parked.setReply(null, unstored.reply());
+        parked.release();
     }
 
     private Parked register(Parked parked, RequestDelivery delivery) {
-        Parked replaced = bySource.get(parked.id.source());
+        Parked replaced = bySource.get(parked.original.id().source());
         if (replaced != null) {
             replaced.returnForRetry(ReturnCause.SUPERSEDED);
         } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
@@ -108,39 +106,14 @@ final class ParkedRequests {
                     .orElseGet(() -> bySource.values().iterator().next())
                     .failOverloaded();
         }
-        bySource.put(parked.id.source(), parked);
+        bySource.put(parked.original.id().source(), parked);
         parked.join(delivery);
         return parked;
     }
 
-    /** Returns true if a request has joined a parked one or has been refused, and false if it is not a copy. */
-    boolean tryJoin(RequestDelivery delivery, Object request) {
-        KeyedRequestId id = KeyedRequestId.of(delivery);
-        Parked parked = id == null ? null : bySource.get(id.source());
-        if (id == null || parked == null) {
-            return false;
-        }
-        if (id.number() > parked.id.number()) {
-            parked.isSuperseded = true;
-            return false;
-        }
-
-        EncodedReply refusal =
-                id.number() < parked.id.number() ? FailureCodec.alreadyHandled() : parked.checkReuse(delivery, request);
-        if (refusal == null) {
-            parked.join(delivery);
-        } else {
-            delivery.replyTo().replyEncoded(refusal);
-        }
-        if (requeued.containsKey(parked) && parked.canBeHandledAnew()) {
-            parked.returnForRetry(ReturnCause.WRITE_DISCARDED);
-        }
-        return true;
-    }
-
-    /** Returns whether a caller's request has the key of a parked one, so that it will not reach a handler. */
-    boolean hasKeyOf(RequestDelivery delivery) {
-        return delivery.key() instanceof IdempotencyKey key && bySource.containsKey(key.text());
+    @Nullable
+    ParkedRequest find(KeyedRequestId id) {
+        return bySource.get(id.source());
     }
 
     /** Returns whether a sender is still resending a parked request. Thread safe; the result may be stale. */
@@ -175,7 +148,7 @@ final class ParkedRequests {
 
     private boolean hasUnansweredMessage() {
         return bySource.values().stream()
-                .anyMatch(parked -> parked.key instanceof OutboxMessageKey && !answered.contains(parked));
+                .anyMatch(parked -> parked.original.key() instanceof OutboxMessageKey && !answered.contains(parked));
     }
 
     private boolean hasUnansweredCall() {
@@ -201,13 +174,13 @@ final class ParkedRequests {
                 EncodedReply reply = parked.encodeReply();
                 bytes += reply.value().size() + reply.text().length();
                 inWrite.add(parked);
-                if (parked.key instanceof IdempotencyKey key) {
+                if (parked.original.key() instanceof IdempotencyKey key) {
                     replies.add(new StoredReply(
                             key,
-                            WireNames.nameOf(parked.requestType),
+                            WireNames.nameOf(parked.original.requestType()),
                             mailbox.platform().currentTimeMillis(),
                             reply));
-                } else if (parked.key instanceof OutboxMessageKey key) {
+                } else if (parked.original.key() instanceof OutboxMessageKey key) {
                     messages.add(new HandledMessage(key.origin(), key.number(), reply));
                 }
             }
@@ -272,16 +245,14 @@ final class ParkedRequests {
     void close() {
         answered.stream()
                 .filter(parked -> parked.isReleased)
-                .map(given -> new UnstoredReplies.Entry(given.id, given.key, given.requestType, given.encodeReply()))
+                .map(given -> new UnstoredReplies.Entry(given.original, given.encodeReply()))
                 .forEach(mailbox.shard().unstoredReplies()::add);
         List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
     }
 
-    private final class Parked implements DeferredReplyQueue.Caller {
-        private final KeyedRequestId id;
-        private final @Nullable DeliveryKey key;
+    private final class Parked implements DeferredReplyQueue.Caller, ParkedRequest {
+        private final Original original;
         private final DeferredReplyQueue queue;
-        private final Class<?> requestType;
 
         /** Empty once the request has ended. */
         private final Deque<RequestDelivery> copies = new ArrayDeque<>(2);
@@ -299,22 +270,27 @@ final class ParkedRequests {
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
         private boolean isSuperseded;
 
-        Parked(KeyedRequestId id, DeferredReplyQueue queue, @Nullable DeliveryKey key, Class<?> requestType) {
-            this.id = id;
-            this.key = key;
+        Parked(Original original, DeferredReplyQueue queue) {
+            this.original = original;
             this.queue = queue;
-            this.requestType = requestType;
         }
 
-        @Nullable
-        EncodedReply checkReuse(RequestDelivery delivery, Object request) {
-            if (!(key instanceof IdempotencyKey first)) {
-                return null;
+        @Override
+        public Original original() {
+            return original;
+        }
+
+        @Override
+        public void onCopy(RequestDelivery copy, KeyedRequests.Verdict verdict) {
+            if (verdict == KeyedRequests.Action.JOIN_PARKED) {
+                join(copy);
             }
-            IdempotencyKey compared = delivery.key() instanceof IdempotencyKey copy
-                    ? behavior.handlers().keyToCompare(first, copy, request)
-                    : first;
-            return KeyReuse.check(typeContext.protocol(), compared, WireNames.nameOf(requestType), delivery, request);
+            if (copy.key() instanceof OutboxMessageKey later
+                    && later.number() > original.id().number()) {
+                isSuperseded = true;
+            } else if (requeued.containsKey(this) && canBeHandledAnew()) {
+                returnForRetry(ReturnCause.WRITE_DISCARDED);
+            }
         }
 
         void join(RequestDelivery delivery) {
@@ -397,7 +373,8 @@ final class ParkedRequests {
         }
 
         void failForGood(EncodedReply failure) {
-            mailbox.shareOutcome(copies.getLast(), requestType, failure).makeFinal();
+            mailbox.shareOutcome(copies.getLast(), original.requestType(), failure)
+                    .makeFinal();
             send(failure);
         }
 
@@ -411,7 +388,7 @@ final class ParkedRequests {
 
         EncodedReply encodeReply() {
             if (encodedReply == null) {
-                encodedReply = typeContext.encodeReply(requestType, value);
+                encodedReply = typeContext.encodeReply(original.requestType(), value);
                 value = null;
             }
             return encodedReply;
@@ -422,7 +399,7 @@ final class ParkedRequests {
             return !isStored
                     && !isSuperseded
                     && encodeReply().status() != ReplyStatus.UNSERIALIZABLE
-                    && ReleaseGate.isReadableReply(typeContext, requestType, encodeReply());
+                    && ReleaseGate.isReadableReply(typeContext, original.requestType(), encodeReply());
         }
 
         void sendReply() {
@@ -430,8 +407,8 @@ final class ParkedRequests {
                 return;
             }
             RequestDelivery latest = copies.getLast();
-            if (!isStored || (key instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
-                mailbox.shareOutcome(latest, requestType, encodeReply());
+            if (!isStored || (original.key() instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
+                mailbox.shareOutcome(latest, original.requestType(), encodeReply());
             }
             send(encodeReply());
         }
@@ -445,7 +422,7 @@ final class ParkedRequests {
         }
 
         private List<RequestDelivery> end() {
-            bySource.remove(id.source(), this);
+            bySource.remove(original.id().source(), this);
             answered.remove(this);
             requeued.remove(this);
             queue.removeKeyed(this);

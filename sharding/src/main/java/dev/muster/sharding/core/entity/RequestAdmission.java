@@ -3,6 +3,10 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.KeyedRequests;
+import dev.muster.sharding.core.keyed.ParkedRequest;
+import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -12,6 +16,7 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +27,13 @@ final class RequestAdmission {
     private final EntityTypeContext typeContext;
     private final ShardingStats counters;
     private final RequestRejector rejector;
+    private final KeyedRequests keyedRequests;
 
     RequestAdmission(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
         this.typeContext = typeContext;
         this.counters = counters;
         this.rejector = rejector;
+        this.keyedRequests = new KeyedRequests(typeContext.protocol());
     }
 
     /**
@@ -62,29 +69,51 @@ final class RequestAdmission {
         if (request == null || delivery.key() == null) {
             return request;
         }
-        ParkedRequests parked = instance.parkedIfPresent();
-        DeliveryTracker tracker = instance.getOrCreateTracker();
-        if ((parked != null && parked.tryJoin(delivery, request))
-                || tracker.tryAnswerWithoutHandler(
-                        delivery,
-                        request,
-                        instance.behavior().handlers(),
-                        instance.mailbox().platform().currentTimeMillis())) {
-            return null;
-        }
-        UnstoredReplies.Entry unstored =
-                instance.mailbox().shard().unstoredReplies().take(delivery);
-        if (unstored != null) {
-            tracker.clearCurrentInput();
-            instance.getOrCreateParked().resume(unstored, delivery, request);
+        if (tryTakeCopy(delivery, request, instance)) {
             return null;
         }
         if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
-            tracker.clearCurrentInput();
             rejectOverloaded(delivery, overloadReason);
             return null;
         }
+        if (delivery.key() instanceof OutboxMessageKey key
+                && !admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker())) {
+            return null;
+        }
+        instance.getOrCreateTracker().beginRequest(delivery.key(), request.getClass());
         return request;
+    }
+
+    /** Carries out the verdict on a keyed request. Returns false, and has done nothing, if its handler has to run. */
+    boolean tryTakeCopy(RequestDelivery delivery, Object request, EntityInstance instance) {
+        KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
+        ParkedRequest parked = instance.parkedIfPresent() == null
+                ? null
+                : instance.getOrCreateParked().find(id);
+        UnstoredReplies unstored = instance.mailbox().shard().unstoredReplies();
+        KeyedRequests.Verdict verdict = keyedRequests.decide(
+                delivery,
+                request,
+                new KeyedRequests.Records(
+                        parked == null ? null : parked.original(),
+                        instance.getOrCreateTracker().state(),
+                        unstored.find(id)),
+                instance.behavior().handlers(),
+                instance.mailbox().platform().currentTimeMillis());
+        if (verdict instanceof KeyedRequests.Answer answer) {
+            delivery.replyTo().replyEncoded(answer.reply());
+        }
+        if (parked != null) {
+            parked.onCopy(delivery, verdict);
+        }
+        if (verdict == KeyedRequests.Action.STORE_REPLY) {
+            UnstoredReplies.Entry reply = unstored.take(id);
+            if (reply == null) {
+                return false;
+            }
+            instance.getOrCreateParked().resume(reply, delivery);
+        }
+        return verdict != KeyedRequests.Action.RUN_HANDLER;
     }
 
     private void rejectOverloaded(RequestDelivery delivery, String reason) {
@@ -124,7 +153,7 @@ final class RequestAdmission {
      * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
      * and retries.
      */
-    boolean admitOutboxMessage(
+    private boolean admitOutboxMessage(
             RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox, DeliveryTracker tracker) {
         Outbox outbox = tracker.outbox();
         // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
@@ -134,13 +163,11 @@ final class RequestAdmission {
                 && queue.isWaitingToErase()
                 && !tracker.isDeferredMessage(key)
                 && (outbox == null || outbox.unansweredCount() == 0)) {
-            tracker.clearCurrentInput();
             delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
             return false;
         }
         FailedMessages failed = mailbox.failedMessagesIfPresent();
         if (failed != null && !failed.admit(key, mailbox.platform().nanoTime())) {
-            tracker.clearCurrentInput();
             delivery.replyTo()
                     .fail(
                             ReplyStatus.OVERLOADED,

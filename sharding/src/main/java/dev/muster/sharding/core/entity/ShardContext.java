@@ -2,6 +2,9 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.sharding.core.keyed.KeyedRequests;
+import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -29,8 +32,9 @@ final class ShardContext {
         this.entities = entities;
         this.ownerActor = ownerActor;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
-        this.recentOutcomes = new RecentOutcomes(entities);
-        this.unstoredReplies = new UnstoredReplies(entities);
+        this.recentOutcomes =
+                new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
+        this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
     }
 

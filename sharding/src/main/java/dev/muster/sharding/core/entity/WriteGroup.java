@@ -5,6 +5,7 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.EncodedWrite;
 import dev.muster.sharding.foundation.codec.Cbor;

@@ -1,13 +1,12 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.keyed;
 
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,51 +15,54 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is one for each shard, because a failed write ends the activation. Thread safe.
  */
-final class UnstoredReplies {
+public final class UnstoredReplies {
     /** Covers the backoff of an outbox and a short outage of the store. */
     private static final Duration RETENTION = Duration.ofMinutes(10);
 
-    private final LocalEntities entities;
+    private final BiConsumer<Duration, Runnable> scheduler;
     private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();
 
     /** The entities whose erasure has failed, and may have committed. */
     private final Set<String> possiblyErased = ConcurrentHashMap.newKeySet();
 
-    record Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {}
+    public record Entry(KeyedRequests.Original original, EncodedReply reply) {}
 
-    UnstoredReplies(LocalEntities entities) {
-        this.entities = entities;
+    public UnstoredReplies(BiConsumer<Duration, Runnable> scheduler) {
+        this.scheduler = scheduler;
     }
 
-    void add(Entry entry) {
-        KeyedRequestId id = entry.id();
+    public void add(Entry entry) {
+        KeyedRequestId id = entry.original().id();
         if (entries.size() < DeferredReplyQueue.MAX_KEYED) {
             entries.put(id, entry);
-            entities.scheduleOnce(RETENTION, () -> entries.remove(id));
+            scheduler.accept(RETENTION, () -> entries.remove(id));
         }
     }
 
-    /** Removes and returns the reply for a request's key, if there is one. */
-    @Nullable
-    Entry take(RequestDelivery delivery) {
-        KeyedRequestId id = entries.isEmpty() ? null : KeyedRequestId.of(delivery);
-        return id == null ? null : entries.remove(id);
+    public KeyedRequests.@Nullable Original find(KeyedRequestId id) {
+        Entry entry = entries.get(id);
+        return entry == null ? null : entry.original();
     }
 
-    void onErasureFailed(String entityId) {
+    /** Removes and returns a reply. Returns null if it has expired. */
+    public @Nullable Entry take(KeyedRequestId id) {
+        return entries.remove(id);
+    }
+
+    public void onErasureFailed(String entityId) {
         if (possiblyErased.add(entityId)) {
-            entities.scheduleOnce(RETENTION, () -> possiblyErased.remove(entityId));
+            scheduler.accept(RETENTION, () -> possiblyErased.remove(entityId));
         }
     }
 
     /** Drops the replies of an entity whose erasure turns out to have committed, so that a new one cannot store them. */
-    void onRecovered(String entityId, boolean isErased) {
+    public void onRecovered(String entityId, boolean isErased) {
         if (possiblyErased.remove(entityId) && isErased) {
             onErased(entityId);
         }
     }
 
-    void onErased(String entityId) {
+    public void onErased(String entityId) {
         if (!entries.isEmpty()) {
             entries.keySet().removeIf(id -> id.entityId().equals(entityId));
         }

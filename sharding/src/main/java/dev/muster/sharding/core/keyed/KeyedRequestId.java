@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.keyed;
 
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param source the text of the idempotency key, or the origin of the message
  * @param number the number of the message; 0 for an idempotency key
  */
-record KeyedRequestId(String entityId, Object source, long number) {
+public record KeyedRequestId(String entityId, Object source, long number) {
     /** A sender that has not sent a copy for this long has given up. It exceeds the longest backoff of an outbox. */
-    static final Duration MAX_RESEND_INTERVAL = Duration.ofSeconds(90);
+    public static final Duration MAX_RESEND_INTERVAL = Duration.ofSeconds(90);
 
     /** Returns null for a request whose copies cannot be recognized. */
-    static @Nullable KeyedRequestId of(RequestDelivery delivery) {
+    public static @Nullable KeyedRequestId of(RequestDelivery delivery) {
         if (delivery.key() instanceof IdempotencyKey key) {
             return new KeyedRequestId(delivery.entityId(), key.text(), 0);
         }

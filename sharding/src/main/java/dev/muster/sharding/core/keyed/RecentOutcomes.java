@@ -1,20 +1,16 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.keyed;
 
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>There is one for each shard, because an erasure ends the activation. Thread safe, provided that only an entity's
  * activation passes its requests.
  */
-final class RecentOutcomes {
+public final class RecentOutcomes {
     /** Outcomes beyond this number reach only the copies that are already queued. */
     private static final int MAX_RETAINED = DeferredReplyQueue.MAX_KEYED;
 
@@ -36,16 +32,15 @@ final class RecentOutcomes {
     private static final long REPLY_MARGIN_MILLIS = 50;
 
     /** Longer than the longest pause between two attempts of {@code once}. */
-    static final Duration CALLER_RETENTION = Duration.ofSeconds(3);
+    public static final Duration CALLER_RETENTION = Duration.ofSeconds(3);
 
-    private final LocalEntities entities;
+    private final KeyedRequests table;
+    private final BiConsumer<Duration, Runnable> scheduler;
     private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();
 
     /** One outcome. It is also the mailbox message that marks the end of the copies that were queued. */
-    static final class Entry {
-        private final KeyedRequestId id;
-        private final @Nullable DeliveryKey key;
-        private final Class<?> requestType;
+    public static final class Entry {
+        private final KeyedRequests.Original original;
         private final EncodedReply reply;
         private volatile boolean hasReachedSender;
         private boolean isQueuePassed;
@@ -55,46 +50,44 @@ final class RecentOutcomes {
         /** The latest copy that has arrived after the outcome, until its turn comes. */
         private final AtomicReference<@Nullable RequestDelivery> queuedCopy = new AtomicReference<>();
 
-        private Entry(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType, EncodedReply reply) {
-            this.id = id;
-            this.key = key;
-            this.requestType = requestType;
+        private Entry(KeyedRequests.Original original, EncodedReply reply) {
+            this.original = original;
             this.reply = reply;
         }
 
         /** Keeps the failure of a stored message until its sender has stopped resending it. */
-        void makeFinal() {
-            isFinal = key instanceof OutboxMessageKey;
+        public void makeFinal() {
+            isFinal = original.key() instanceof OutboxMessageKey;
         }
 
         /** An outbox that restarts fetches a reply again, and never means to repeat a message that has succeeded. */
         private boolean expectsCopies() {
             return isFinal
                     || !hasReachedSender
-                    || (key instanceof OutboxMessageKey && reply.status() == ReplyStatus.SUCCESS);
+                    || (original.key() instanceof OutboxMessageKey && reply.status() == ReplyStatus.SUCCESS);
         }
     }
 
-    RecentOutcomes(LocalEntities entities) {
-        this.entities = entities;
+    public RecentOutcomes(KeyedRequests table, BiConsumer<Duration, Runnable> scheduler) {
+        this.table = table;
+        this.scheduler = scheduler;
     }
 
     /** Records the outcome that a request is about to get. The activation must put the result into its mailbox. */
-    Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
-        Entry entry =
-                new Entry(Objects.requireNonNull(KeyedRequestId.of(delivery)), delivery.key(), requestType, reply);
+    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
+        Entry entry = new Entry(KeyedRequests.Original.of(delivery, requestType), reply);
         entry.hasReachedSender = isAwaited(delivery);
-        entries.put(entry.id, entry);
+        entries.put(entry.original.id(), entry);
         return entry;
     }
 
     /** Returns whether there is an outcome for the request's key. Any thread may call this. */
-    boolean hasOutcomeFor(RequestDelivery delivery) {
+    public boolean hasOutcomeFor(RequestDelivery delivery) {
         return find(delivery) != null;
     }
 
     /** Keeps the outcome of an arriving copy, however long that has to queue. Any thread may call this. */
-    void onArrival(RequestDelivery delivery) {
+    public void onArrival(RequestDelivery delivery) {
         Entry entry = find(delivery);
         if (entry != null) {
             entry.queuedCopy.set(delivery);
@@ -107,12 +100,12 @@ final class RecentOutcomes {
     }
 
     /** Answers a request if it is a copy of one that has an outcome here. */
-    boolean tryAnswer(RequestDelivery delivery) {
+    public boolean tryAnswer(RequestDelivery delivery) {
         Entry entry = find(delivery);
         if (entry == null) {
             return false;
         }
-        boolean isCopy = !isKeyReused(entry, delivery) && !isLaterCall(entry, delivery);
+        boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery);
         if (isCopy) {
             entry.isResent = true; // Before the next line, so that the removal timer sees at least one of the two.
         }
@@ -122,16 +115,16 @@ final class RecentOutcomes {
         }
         entry.hasReachedSender |= isAwaited(delivery);
         if (!entry.expectsCopies() && entry.isQueuePassed) {
-            entries.remove(entry.id, entry);
+            entries.remove(entry.original.id(), entry);
         }
         delivery.replyTo().replyEncoded(entry.reply);
         return true;
     }
 
-    void onQueuePassed(Entry entry) {
+    public void onQueuePassed(Entry entry) {
         entry.isQueuePassed = true;
         if (!entry.expectsCopies() || entries.size() > MAX_RETAINED) {
-            entries.remove(entry.id, entry);
+            entries.remove(entry.original.id(), entry);
         } else {
             scheduleRemoval(entry);
         }
@@ -139,33 +132,20 @@ final class RecentOutcomes {
 
     private void scheduleRemoval(Entry entry) {
         entry.isResent = false;
-        entities.scheduleOnce(
-                entry.key instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL, () -> {
-                    if ((entry.queuedCopy.get() != null && entry.equals(entries.get(entry.id)))
+        scheduler.accept(
+                entry.original.key() instanceof IdempotencyKey ? CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL,
+                () -> {
+                    if ((entry.queuedCopy.get() != null && entry.equals(entries.get(entry.original.id())))
                             || (entry.isResent && (entry.isFinal || !entry.hasReachedSender))) {
                         scheduleRemoval(entry);
                     } else {
-                        entries.remove(entry.id, entry);
+                        entries.remove(entry.original.id(), entry);
                     }
                 });
     }
 
-    private static boolean isLaterCall(Entry entry, RequestDelivery delivery) {
-        return entry.isQueuePassed && delivery.key() instanceof IdempotencyKey key && !key.equals(entry.key);
-    }
-
-    private boolean isKeyReused(Entry entry, RequestDelivery delivery) {
-        String name = delivery.request() instanceof EncodedValue encoded
-                ? EntitySchema.stripVersion(encoded.name())
-                : WireNames.nameOf(delivery.request().getClass());
-        return delivery.key() instanceof IdempotencyKey key
-                && entry.key instanceof IdempotencyKey first
-                && (key.hasOtherContentThan(first)
-                        || !entities.typeContext().protocol().isSameRequest(name, entry.requestType));
-    }
-
     /** Returns whether a reply to this copy would still reach its sender. */
-    static boolean isAwaited(RequestDelivery delivery) {
+    public static boolean isAwaited(RequestDelivery delivery) {
         long millis = delivery.replyTo().remainingMillis();
         return !delivery.replyTo().isFinished() && (millis < 0 || millis > REPLY_MARGIN_MILLIS);
     }

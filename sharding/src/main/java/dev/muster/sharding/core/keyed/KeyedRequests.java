@@ -1,0 +1,163 @@
+package dev.muster.sharding.core.keyed;
+
+import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.HandlerRegistry;
+import dev.muster.sharding.core.delivery.DeliveryState;
+import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.DeliveryKey;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what happens to a copy of a keyed request, which has an idempotency key or comes from an outbox. The first
+ * row that applies decides, and that order is what makes a request take effect once.
+ *
+ * <pre>
+ * the first copy                       is known to          and this copy
+ * has just ended                       RecentOutcomes       gets its outcome
+ * is waiting for a deferred reply      the instance         joins it
+ * has a stored reply                   DeliveryState        gets that reply
+ * may have been forgotten              DeliveryState        fails, or its sender is challenged
+ * has a reply that was never stored    UnstoredReplies      makes the instance store that reply
+ * is unknown                                                runs the handler
+ * </pre>
+ *
+ * <p>The first row, {@link #getsOutcomeOf}, applies as soon as a copy leaves the mailbox, because it needs no instance.
+ * {@link #decide} applies the others at the copy's turn. A copy never meets a running handler or a write in progress,
+ * because it waits for them. Another request that reuses an idempotency key is rejected. Thread safe.
+ */
+@Pure
+public record KeyedRequests(TypeProtocol protocol) {
+    /** The first copy of a request. */
+    public record Original(KeyedRequestId id, @Nullable DeliveryKey key, Class<?> requestType) {
+        public static Original of(RequestDelivery delivery, Class<?> requestType) {
+            return new Original(Objects.requireNonNull(KeyedRequestId.of(delivery)), delivery.key(), requestType);
+        }
+    }
+
+    /** What is known about the key of a copy. The parked request may be another message from the same outbox. */
+    public record Records(
+            @Nullable Original parked,
+            @Nullable DeliveryState stored,
+            @Nullable Original unstored) {}
+
+    /** An {@link Answer} or an {@link Action}. */
+    public sealed interface Verdict {}
+
+    public record Answer(EncodedReply reply) implements Verdict {}
+
+    public enum Action implements Verdict {
+        JOIN_PARKED,
+        STORE_REPLY,
+        RUN_HANDLER
+    }
+
+    /**
+     * Returns whether a request is a copy of one that has just ended.
+     *
+     * @param isQueuePassed whether the requests that were queued at that time have had their turn. After that, only
+     *     an attempt of the same call is a copy, because another caller has chosen to try again
+     */
+    public boolean getsOutcomeOf(Original ended, boolean isQueuePassed, RequestDelivery copy) {
+        if (!(copy.key() instanceof IdempotencyKey key && ended.key() instanceof IdempotencyKey first)) {
+            return true;
+        }
+        String name = copy.request() instanceof EncodedValue encoded
+                ? EntitySchema.stripVersion(encoded.name())
+                : WireNames.nameOf(copy.request().getClass());
+        return (!isQueuePassed || key.equals(first))
+                && !key.hasOtherContentThan(first)
+                && protocol.isSameRequest(name, ended.requestType());
+    }
+
+    /** Decides at the turn of a copy, whose decoded form is {@code request}. */
+    public Verdict decide(
+            RequestDelivery copy, Object request, Records known, HandlerRegistry handlers, long nowMillis) {
+        long number = copy.key() instanceof OutboxMessageKey key ? key.number() : 0;
+        Original parked = known.parked();
+        if (parked != null && number <= parked.id().number()) {
+            return number < parked.id().number()
+                    ? new Answer(FailureCodec.alreadyHandled())
+                    : unlessReused(
+                            Action.JOIN_PARKED,
+                            parked.key(),
+                            WireNames.nameOf(parked.requestType()),
+                            copy,
+                            request,
+                            handlers);
+        }
+        DeliveryState stored = known.stored();
+        if (copy.key() instanceof IdempotencyKey key) {
+            StoredReply reply = stored == null ? null : stored.findStoredReply(key);
+            if (reply != null) {
+                return unlessReused(
+                        new Answer(reply.answer()), reply.key(), reply.requestName(), copy, request, handlers);
+            }
+            // This check precedes the next one, whose rejection would imply that the request has never run.
+            if (stored != null && stored.mayHaveEvictedReply(key) && !handlers.isRepeatedStart(request)) {
+                return forgotten(copy, key, "has discarded replies that are newer than");
+            }
+            if (key.firstTriedMillis() > nowMillis + DeliveryTracker.MAX_CLOCK_SKEW.toMillis()) {
+                return new Answer(
+                        FailureCodec.keyFromTheFuture(
+                                copy.label() + " received the idempotency key [" + key.text()
+                                        + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute"));
+            }
+            if (!handlers.admitKeyedRequest(request, key.firstTriedMillis())) {
+                return forgotten(copy, key, "has been erased since");
+            }
+        } else if (copy.key() instanceof OutboxMessageKey key && stored != null) {
+            EncodedReply reply = stored.findReplyIfDuplicate(key);
+            if (reply != null) {
+                return new Answer(reply);
+            }
+        }
+        Original unstored = known.unstored();
+        return unstored == null
+                ? Action.RUN_HANDLER
+                : unlessReused(
+                        Action.STORE_REPLY,
+                        unstored.key(),
+                        WireNames.nameOf(unstored.requestType()),
+                        copy,
+                        request,
+                        handlers);
+    }
+
+    private static Verdict forgotten(RequestDelivery copy, IdempotencyKey key, String reason) {
+        return new Answer(EncodedReply.failure(
+                ReplyStatus.FORGOTTEN,
+                copy.label() + " " + reason + " the first attempt with the idempotency key [" + key.text()
+                        + "], so it is not known whether this request has run"));
+    }
+
+    /** A repeated start of a process may have another content, because the process itself compares the plans. */
+    private Verdict unlessReused(
+            Verdict verdict,
+            @Nullable DeliveryKey firstKey,
+            String firstName,
+            RequestDelivery copy,
+            Object request,
+            HandlerRegistry handlers) {
+        if (!(firstKey instanceof IdempotencyKey first && copy.key() instanceof IdempotencyKey key)) {
+            return verdict;
+        }
+        boolean isSameClass = protocol.isSameRequest(firstName, request.getClass());
+        return isSameClass && (!key.hasOtherContentThan(first) || handlers.isRepeatedStart(request))
+                ? verdict
+                : new Answer(FailureCodec.keyReused(copy.label() + " has already used the idempotency key ["
+                        + first.text() + "] for another request: " + firstName
+                        + (isSameClass ? " with different content" : "")));
+    }
+}
