@@ -11,16 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** An action that an {@link EntityBehavior} asks its host to perform. */
 public sealed interface BehaviorOutput {
-    /** Calls the handler's method for this kind of output. */
-    void dispatchTo(Handler handler);
+    /** Returns whether this output stores events, a state or delivery state. */
+    default boolean isWrite() {
+        return this instanceof Persist || this instanceof Save || this instanceof StoreDeliveryState;
+    }
 
     /** Replies to the current request with a value, which may be null. */
-    record Reply(@Nullable Object value) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onReply(this);
-        }
-    }
+    record Reply(@Nullable Object value) implements BehaviorOutput {}
 
     /** Rejects the current request with the code, if any, and the reason that the handler gave. */
     record Reject(@Nullable String code, String reason, boolean isApplied) implements BehaviorOutput {
@@ -43,11 +40,6 @@ public sealed interface BehaviorOutput {
                 caller.replyEncoded(toReply());
             }
         }
-
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onReject(this);
-        }
     }
 
     /** Returns the output for a reply. Muster's own handlers may reply with an output, to reject or defer a request. */
@@ -56,76 +48,41 @@ public sealed interface BehaviorOutput {
     }
 
     /** Adds the current request to a queue, from which the entity replies to it later. */
-    record DeferReply(DeferredReplyQueue replies) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onDeferReply(this);
-        }
-    }
+    record DeferReply(DeferredReplyQueue replies) implements BehaviorOutput {}
 
     /**
      * Reports that user code threw. The host fails the current request and restarts the entity from its stored state.
      */
-    record Fail(Throwable cause) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onFail(this);
-        }
-    }
+    record Fail(Throwable cause) implements BehaviorOutput {}
 
     /**
      * Writes the events atomically. The host must call {@link EntityBehavior#applyPendingEvents} before the write, and
      * {@link EntityBehavior#onWriteCommitted()} before it passes another input.
      */
-    record Persist(List<Object> events) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onPersist(this);
-        }
-    }
+    record Persist(List<Object> events) implements BehaviorOutput {}
 
     /**
      * Replaces the stored state. The host must call {@link EntityBehavior#onWriteCommitted()} before it passes another
      * input.
      */
-    record Save(Object state) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onSave(this);
-        }
-    }
+    record Save(Object state) implements BehaviorOutput {}
 
     /**
      * Writes only delivery state, such as a stored reply. The host must call {@link EntityBehavior#onWriteCommitted()}
      * before it passes another input.
      */
-    record StoreDeliveryState() implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onStoreDeliveryState(this);
-        }
-    }
+    record StoreDeliveryState() implements BehaviorOutput {}
 
     /**
      * Erases all stored data of the entity. The host then calls {@link EntityBehavior#onWriteCommitted()} and uses a
      * new instance for later requests.
      */
-    record Erase() implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onErase(this);
-        }
-    }
+    record Erase() implements BehaviorOutput {}
 
     /** Starts a one-time timer that delivers a request, replacing any timer with the same key. */
     record Schedule(String key, Duration delay, Object request) implements BehaviorOutput {
         public Schedule {
             requireWithin("delay", delay, Duration.ZERO);
-        }
-
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onSchedule(this);
         }
     }
 
@@ -134,72 +91,23 @@ public sealed interface BehaviorOutput {
         public Repeat {
             requireWithin("period", period, Duration.ofNanos(1));
         }
-
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onRepeat(this);
-        }
     }
 
     /** Cancels the timer with the given key, if there is one. */
-    record Cancel(String key) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onCancel(this);
-        }
-    }
+    record Cancel(String key) implements BehaviorOutput {}
 
     /**
      * Starts a pipe. The host calls {@code source} with a sink that passes the result to
      * {@link EntityBehavior#receivePiped}.
      */
-    record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onPipe(this);
-        }
-    }
+    record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {}
 
     /** Sends a message that was deferred while the handler ran. */
-    record Send(Runnable message) implements BehaviorOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onSend(this);
-        }
-    }
+    record Send(Runnable message) implements BehaviorOutput {}
 
     private static void requireWithin(String name, Duration value, Duration min) {
         if (value.compareTo(min) < 0 || value.compareTo(Duration.ofDays(100)) > 0) {
             throw new IllegalArgumentException(name + " must be positive and at most 100 days, was " + value);
         }
-    }
-
-    /** A visitor with one method for each kind of output, so that a host that omits one does not compile. */
-    interface Handler {
-        void onReply(Reply output);
-
-        void onReject(Reject output);
-
-        void onDeferReply(DeferReply output);
-
-        void onFail(Fail output);
-
-        void onPersist(Persist output);
-
-        void onSave(Save output);
-
-        void onStoreDeliveryState(StoreDeliveryState output);
-
-        void onErase(Erase output);
-
-        void onSchedule(Schedule output);
-
-        void onRepeat(Repeat output);
-
-        void onCancel(Cancel output);
-
-        void onPipe(Pipe output);
-
-        void onSend(Send output);
     }
 }

@@ -131,20 +131,24 @@ public final class DeliveryTracker {
         currentInput = null;
     }
 
-    /** Returns whether a keyed input is being handled, whose completion must be stored. */
-    public boolean hasCurrentInput() {
-        return currentInput != null;
-    }
-
     /** Returns whether a message has taken effect but has no reply yet. An erasure waits until a copy has got one. */
     public boolean isDeferredMessage(OutboxMessageKey key) {
         Inbox inbox = inbox();
         return inbox != null && inbox.isDeferred(key);
     }
 
-    /** Returns whether the current input is a message from an outbox. */
-    public boolean isHandlingMessage() {
-        return currentInput instanceof KeyedMessage;
+    /** Returns whether the outbox is not empty or a reminder is due. */
+    public boolean hasDueWork(long nowMillis) {
+        Outbox outbox = outbox();
+        Reminders reminders = reminders();
+        return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
+    }
+
+    /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */
+    public boolean hasUnstoredProgress() {
+        Outbox outbox = outbox();
+        Inbox inbox = inbox();
+        return (outbox != null && outbox.hasUnstoredSettlements()) || (inbox != null && inbox.hasUnstoredEvictions());
     }
 
     /** Returns the class of the current request if its reply will be stored, and otherwise null. */

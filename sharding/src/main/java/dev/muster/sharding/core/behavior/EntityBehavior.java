@@ -236,7 +236,7 @@ public final class EntityBehavior {
         return commitIfEmpty(receiveWithoutCommit(request));
     }
 
-    /** Like {@link #receive}, but leaves {@link #commitIfEmpty} to the host. */
+    /** Like {@link #receive}, but leaves an {@linkplain #isEmptyWrite empty write} to the host. */
     public List<BehaviorOutput> receiveWithoutCommit(Object request) {
         return runUserCode(() -> interpret(runHandler(request)));
     }
@@ -403,7 +403,7 @@ public final class EntityBehavior {
     }
 
     /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */
-    public List<BehaviorOutput> commitIfEmpty(List<BehaviorOutput> outputs) {
+    private List<BehaviorOutput> commitIfEmpty(List<BehaviorOutput> outputs) {
         return isEmptyWrite(outputs) ? onWriteCommitted() : outputs;
     }
 

@@ -4,9 +4,12 @@ import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCE
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.entity.EntityFeature.Need;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.lifecycle.Conditions;
 import dev.muster.sharding.core.lifecycle.Input;
@@ -18,6 +21,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -67,7 +71,7 @@ public final class Activation extends EntityMailbox {
      *
      * @param onClosed is called when an activation's mailbox has closed
      */
-    record Host(ShardContext shard, InputDispatcher dispatcher, Consumer<Activation> onClosed) {}
+    record Host(ShardContext shard, RequestAdmission admission, Consumer<Activation> onClosed) {}
 
     /** The message that fails the start of an instance whose node has no lease. */
     private record NoLease(EntityInstance instance) {}
@@ -165,7 +169,7 @@ public final class Activation extends EntityMailbox {
             if (continuation.from() == storage) {
                 continuation.step().run();
             }
-        } else if (message instanceof WakeupRegistered registration) {
+        } else if (message instanceof WakeupEntry.Registered registration) {
             if (instance != null && registration.origin() == instance.trackerIfPresent()) {
                 startWaitingWrite(registration);
             }
@@ -180,7 +184,7 @@ public final class Activation extends EntityMailbox {
     }
 
     /** A wake-up that was stored after the lease expired may be unknown to the shard's next owner. */
-    private void startWaitingWrite(WakeupRegistered registration) {
+    private void startWaitingWrite(WakeupEntry.Registered registration) {
         Throwable failure = registration.failure();
         if (!entities().hasLease()) {
             perform(lifecycle().onLeaseLostBeforeWrite());
@@ -218,37 +222,27 @@ public final class Activation extends EntityMailbox {
         return entities().typeContext().usesGroupCommit()
                 && isActive()
                 && !queue.hasBacklog()
-                && WriteGroup.canBeMember(first)
-                && WriteGroup.canBeMember(queue.stash().peek());
+                && Commit.canBeMember(first)
+                && Commit.canBeMember(queue.stash().peek());
     }
 
-    /** Handles stashed requests until their {@link WriteGroup} is complete, and commits it. */
+    /** Handles stashed requests until their {@link Commit} is full, and starts it. */
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
     private void handleAsGroup(Object first, Stash stash) {
         EntityInstance grouping = requireInstance();
-        grouping.openGroup();
+        grouping.turns().openGroup();
         dispatch(first);
-        while (instance == grouping && isActive() && grouping.canGroupTake(stash.peek())) {
+        while (instance == grouping && isActive() && grouping.turns().canGroupTake(stash.peek())) {
             onInputEnded(); // Only the last member's time includes the commit, so the average is that of a member.
             dispatch(Objects.requireNonNull(stash.poll()));
         }
         if (instance == grouping) {
             try {
-                grouping.commitGroup();
+                grouping.turns().commitGroup();
                 perform(lifecycle().onInputHandled());
             } catch (EntityFailure failure) {
                 onHandlerFailed(failure);
             }
-        }
-    }
-
-    private void completeWrite() {
-        EntityInstance writer = requireInstance();
-        if (writer.hasUncommittedInputs()) {
-            writer.onGroupCommitted(this::endFailureStreak);
-        } else {
-            writer.onWriteCommitted();
-            storage.afterCommit(writer);
         }
     }
 
@@ -304,7 +298,7 @@ public final class Activation extends EntityMailbox {
                 perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
             case ANSWER_PROBES -> answerProbes();
             case BECOME_DORMANT -> {
-                requireInstance().endObservation(SUCCESS, null);
+                requireInstance().endRecovery(SUCCESS);
                 becomeEvictable();
                 unblockQueue();
             }
@@ -314,27 +308,21 @@ public final class Activation extends EntityMailbox {
             case FAIL_START -> failStart(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
-            case RUN_DUE_WORK -> host.dispatcher().onWakeup(requireInstance());
+            case RUN_DUE_WORK -> requireInstance().submit(StoredWork.DUE);
             case RETRY_WAKEUP_LATER -> shard().retryWakeupLater(entityId());
-            case COMPLETE_WRITE -> completeWrite();
-            case FAIL_REJECTED_WRITE -> {
-                requireInstance().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
-                throw new EntityFailure(label(), causeOf(subject));
-            }
-            case REFUSE_UNSTARTED_WRITE -> {
-                requireInstance().refuseWithoutLease("the write was not started");
-                throw new EntityFailure(label(), new IllegalStateException("its node lost its lease before a write"));
-            }
+            case COMPLETE_WRITE -> turns().onCommitted(this::endFailureStreak);
+            case FAIL_REJECTED_WRITE ->
+                throw turns().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
+            case REFUSE_UNSTARTED_WRITE -> throw turns().onLeaseLostBeforeWrite();
             case LOG_STORE_FAILURE ->
                 LOG.warn(
                         "Deactivating [{}] because {} failed: [{}]",
                         label(),
                         storeName(),
                         causeOf(subject).toString());
-            case FAIL_WRITE -> requireInstance().onWriteFailed(storeName() + " failed the write", causeOf(subject));
+            case FAIL_WRITE -> turns().onWriteFailed(storeName() + " failed the write", causeOf(subject));
             case ABANDON_WRITE ->
-                requireInstance()
-                        .onWriteFailed(
+                turns().onWriteFailed(
                                 "the entity was stopped during the write",
                                 subject instanceof Throwable cause
                                         ? cause
@@ -342,7 +330,7 @@ public final class Activation extends EntityMailbox {
 
             case ERASE_DATA -> storage.erase();
             case WITHDRAW_WAKEUP -> {
-                requireInstance().endObservation(SUCCESS, null);
+                requireInstance().endRecovery(SUCCESS);
                 shard().rescheduleWakeup(entityId(), WakeupSchedule.NEVER);
             }
             case ERASE_FROM_REMEMBERED -> {
@@ -351,7 +339,7 @@ public final class Activation extends EntityMailbox {
             }
             case COMPLETE_ERASURE -> completeErasure();
             case FORGET_DELIVERY_PROGRESS -> {
-                shard().deliveryProgress().remove(entityId());
+                shard().forgetDeliveryState(entityId());
                 shard().unstoredReplies().onErased(entityId());
             }
 
@@ -368,8 +356,7 @@ public final class Activation extends EntityMailbox {
             case SCHEDULE_DORMANCY_CHECK ->
                 platform().scheduleAsHeartbeat(() -> tellAfter(DORMANCY_CHECK_INTERVAL, Control.CHECK_DORMANCY));
             case CHECK_DORMANCY ->
-                perform(lifecycle()
-                        .onDormancyChecked(isWatched() || requireInstance().hasWorkInFlight()));
+                perform(lifecycle().onDormancyChecked(requireInstance().isInUse()));
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (evictionEntry == null || !entities().tryCancelEviction(evictionEntry)) {
@@ -380,7 +367,7 @@ public final class Activation extends EntityMailbox {
             case RETRY_PASSIVATION_LATER -> tellAfter(DRAIN_POLL_INTERVAL, Control.PASSIVATE);
             case START_GRACE_PERIOD -> getOrCreateQueue().startHandOffGracePeriod();
             case STORE_DELIVERY_PROGRESS -> {
-                host.dispatcher().storeDeliveryProgress(requireInstance());
+                requireInstance().storeDeliveryProgress();
                 perform(lifecycle().onProgressChecked());
             }
             case RUN_ON_PASSIVATE -> requireInstance().runOnPassivate();
@@ -396,11 +383,12 @@ public final class Activation extends EntityMailbox {
         InputQueue queue = queueIfPresent();
         if (queue != null && queue.tryTick(message, shard().areSendersHolding())) {
             if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
-                requireInstance().getOrCreateRelay().sendPending();
+                requireInstance().submit(StoredWork.AWAITED);
             }
         } else if (!(message instanceof RequestDelivery delivery)
                 || delivery.key() instanceof WatchKey
-                || requireInstance().isParked(delivery)) {
+                || (delivery.key() instanceof IdempotencyKey
+                        && findParked(Objects.requireNonNull(KeyedRequestId.of(delivery))) != null)) {
             handle(message);
         } else if (!(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
                 && tryStart(delivery)) {
@@ -412,8 +400,12 @@ public final class Activation extends EntityMailbox {
         if (isDormant() && message instanceof RequestDelivery read && !tryPrepareFor(read)) {
             return;
         }
-        host.dispatcher().dispatch(requireInstance(), message);
-        if (requireInstance().isAwaitingRevival()) {
+        if (message instanceof RequestDelivery delivery) {
+            host.admission().handle(delivery, requireInstance());
+        } else if (message instanceof FeatureInput input) {
+            input.handle(requireInstance());
+        }
+        if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;
         }
@@ -425,7 +417,8 @@ public final class Activation extends EntityMailbox {
     private void serveRead(Object message) {
         if (!(message instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey)) {
             handleInOrder(message);
-        } else if (refuseIfWithoutLease(delivery) || host.dispatcher().tryAnswerLateCopy(requireInstance(), delivery)) {
+        } else if (refuseIfWithoutLease(delivery)
+                || host.admission().tryTakeCopy(delivery, delivery.request(), requireInstance())) {
             finishInput(false);
         } else {
             getOrCreateQueue().stash().putBack(delivery);
@@ -454,7 +447,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private void prepareForQueries(RequestDelivery query) {
-        requireInstance().holdOutputs();
+        turns().holdOutputs();
         Throwable failure = requireInstance().runOnActivate();
         if (failure != null) {
             rejector().rejectStartFailed(query, failure);
@@ -463,15 +456,15 @@ public final class Activation extends EntityMailbox {
     }
 
     private void endDormancy() {
-        boolean hasInput = requireInstance().isAwaitingRevival();
-        requireInstance().releaseOutputs();
+        boolean hasInput = turns().isAwaitingRevival();
+        turns().releaseOutputs();
         if (hasInput) {
             perform(lifecycle().onInputHandled());
         }
     }
 
     private void finishInput(boolean isPoll) {
-        if (requireInstance().hasUncommittedInputs()) {
+        if (turns().isCollecting()) {
             return;
         }
         onInputEnded();
@@ -479,16 +472,16 @@ public final class Activation extends EntityMailbox {
         if (!isPoll) {
             endFailureStreak();
         }
-        requireInstance().storeDeferredReplies();
+        requireInstance().writeIfNeeded();
     }
 
     private void onHandlerFailed(EntityFailure failure) {
         LOG.warn("{}", failure.getMessage(), failure.getCause());
-        perform(lifecycle().onHandlerFailed(requireInstance().isHandlingStoredWork()));
+        perform(lifecycle().onHandlerFailed(failure.isStoredWork()));
     }
 
     private void refuseDuringBackoff(@Nullable Object message) {
-        if (message instanceof RepairCommand command) {
+        if (message instanceof FeatureInput command) {
             command.refuse("the entity is in restart backoff after repeated failures; try again");
         } else {
             rejector().rejectDuringBackoff((RequestDelivery) Objects.requireNonNull(message));
@@ -496,7 +489,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private void refuseWithoutLease(@Nullable Object message) {
-        if (message instanceof RepairCommand command) {
+        if (message instanceof FeatureInput command) {
             command.refuse("its node has no lease; try again");
         } else {
             rejector().rejectStartWithoutLease((RequestDelivery) Objects.requireNonNull(message));
@@ -542,23 +535,20 @@ public final class Activation extends EntityMailbox {
     }
 
     private void recover(@Nullable Object trigger) {
-        EntityInstance created = requireInstance();
-        created.beginRecoveryObservation(
-                trigger instanceof RequestDelivery request ? request.trace() : TraceContext.NONE);
-        storage.recover(created);
+        requireInstance().recover(trigger instanceof RequestDelivery request ? request.trace() : TraceContext.NONE);
         if (trigger instanceof RequestDelivery request) {
-            ProcessWakeups.registerDuringRecovery(this, request);
+            WakeupEntry.registerDuringRecovery(this, request);
         }
     }
 
     private void answerProbes() {
         EntityInstance probed = requireInstance();
-        probed.endObservation(SUCCESS, null);
+        probed.endRecovery(SUCCESS);
         InputQueue queue = queueIfPresent();
         boolean wasWoken = queue != null && queue.stash().anyMatch(Input.OwnWork.WAKEUP::equals);
-        answerQueued(query -> host.dispatcher().dispatch(probed, query));
-        if (wasWoken && probed.hasLease()) {
-            probed.getOrCreateRelay().reminders().updateWakeup();
+        answerQueued(query -> host.admission().handle(query, probed));
+        if (wasWoken && hasLease()) {
+            probed.wakeup().update();
         } else if (wasWoken) {
             shard().retryWakeupLater(entityId());
         }
@@ -608,7 +598,7 @@ public final class Activation extends EntityMailbox {
 
     private void completeErasure() {
         try {
-            requireInstance().onErased();
+            turns().onCommitted(() -> {});
         } catch (EntityFailure failure) { // The caller has already received the failure.
             LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
@@ -655,6 +645,10 @@ public final class Activation extends EntityMailbox {
         return entities().rejector();
     }
 
+    private TurnRunner turns() {
+        return requireInstance().turns();
+    }
+
     private EntityInstance requireInstance() {
         if (instance == null) {
             throw new AssertionError(label() + " is " + lifecycle().phase() + " without an instance");
@@ -666,7 +660,10 @@ public final class Activation extends EntityMailbox {
     void onMailboxClosed() {
         InputQueue left = removeQueue();
         if (left != null) {
-            entities().counters().undeliveredRequests.add(left.stash().count(Piped.class::isInstance));
+            entities()
+                    .counters()
+                    .undeliveredRequests
+                    .add(left.stash().count(message -> Inputs.classOf(message) == Input.OwnWork.PIPE_RESULT));
         }
         updateCharge();
         host.onClosed().accept(this);
@@ -692,13 +689,9 @@ public final class Activation extends EntityMailbox {
         };
     }
 
-    /** An entity with a running timer or a watcher always counts as just used, because passivation would end those. */
     @Override
     public long lastUsedNanos() {
-        EntityInstance current = instance;
-        return current != null && (current.hasTimers() || current.isWatched())
-                ? entities().coarseNanos()
-                : super.lastUsedNanos();
+        return needs(Need.RECENT_USE) ? entities().coarseNanos() : super.lastUsedNanos();
     }
 
     @Override
@@ -707,15 +700,8 @@ public final class Activation extends EntityMailbox {
         return (isActive() || lifecycle().phase() == Phase.WRITING || isDormant())
                 && current != null
                 && evictionEntry != null
-                && !current.hasWorkInFlight()
-                && !current.isWatched() // Its next poll would activate it again at once, and evict another one.
+                && !current.isInUse()
                 && !conditions.hasBacklog();
-    }
-
-    /** Returns whether a node is watching the entity. Thread safe; the result may be stale. */
-    public boolean isWatched() {
-        EntityInstance current = instance;
-        return current != null && current.isWatched();
     }
 
     /** Returns whether the entity could be evicted to make room for another. Must be called between two inputs. */
@@ -738,8 +724,8 @@ public final class Activation extends EntityMailbox {
      * between two inputs.
      */
     public long nextReminderMillis() {
-        MessageRelay relay = instance == null ? null : instance.relayIfPresent();
-        Reminders reminders = relay == null ? null : relay.tracker().reminders();
+        DeliveryTracker tracker = instance == null ? null : instance.trackerIfPresent();
+        Reminders reminders = tracker == null ? null : tracker.reminders();
         return reminders == null ? WakeupSchedule.NEVER : reminders.nextAttemptMillis();
     }
 
@@ -750,7 +736,6 @@ public final class Activation extends EntityMailbox {
 
     /** Makes the entity store the deferred replies that are waiting for a write, and returns whether there are any. */
     public boolean flushDeferredReplies() {
-        ParkedRequests parked = instance == null ? null : instance.parkedIfPresent();
-        return parked != null && parked.hasRepliesToStore() && tell(new ParkedRequests.LateReply(() -> {}));
+        return needs(Need.WRITE) && tell((FeatureInput) current -> {});
     }
 }

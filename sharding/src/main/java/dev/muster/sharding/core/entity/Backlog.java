@@ -50,8 +50,6 @@ final class Backlog {
      */
     private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
-
     private final long askTimeoutNanos;
     private final BiConsumer<RequestDelivery, String> onFailure;
     private final Set<Entry> queue = new LinkedHashSet<>();
@@ -241,7 +239,7 @@ final class Backlog {
     void startHandOffGracePeriod(long nowNanos) {
         if (!isClosing) {
             isClosing = true;
-            closesAtNanos = nowNanos + HAND_OFF_GRACE_NANOS;
+            closesAtNanos = nowNanos + ShardContext.HAND_OFF_GRACE_NANOS;
         }
     }
 

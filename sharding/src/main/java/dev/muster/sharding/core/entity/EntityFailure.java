@@ -4,7 +4,15 @@ package dev.muster.sharding.core.entity;
 final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    EntityFailure(String entityLabel, Throwable cause) {
-        super(entityLabel + " failed and restarts from its stored state", cause);
+    private final boolean isStoredWork;
+
+    EntityFailure(EntityMailbox entity, Throwable cause, boolean isStoredWork) {
+        super(entity.label() + " failed and restarts from its stored state", cause);
+        this.isStoredWork = isStoredWork;
+    }
+
+    /** See {@link Turn#isStoredWork}. */
+    boolean isStoredWork() {
+        return isStoredWork;
     }
 }

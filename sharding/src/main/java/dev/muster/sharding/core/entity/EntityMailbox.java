@@ -1,5 +1,7 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.ParkedRequest;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
@@ -9,17 +11,23 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The part of an {@link Activation} that outlives the entity's instances: its identity, its queues and its
- * {@link Lifecycle}. An instance and its collaborators see only this part. They can send the entity a message, but
+ * {@link Lifecycle}. An instance and its features see only this part. They can send the entity a message, but
  * cannot start, stop or reach an instance. It is a superclass and not a separate object to keep an entity small.
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
  */
 abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
+    private static final EntityFeature[] NO_FEATURES = {};
+
     private final ShardContext shard;
     private final String id;
     private final Lifecycle lifecycle = new Lifecycle();
@@ -27,8 +35,8 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
     /** Null until the handler of a stored message has failed. */
     private @Nullable FailedMessages failedMessages;
 
-    /** Null until an instance has started a pipe. */
-    private @Nullable PipeValidity pipes;
+    /** Empty until the first feature is created, and then one for each of the shard's types. */
+    private EntityFeature[] features = NO_FEATURES;
 
     EntityMailbox(ShardContext shard, String id) {
         super(shard.entities(), id);
@@ -134,14 +142,65 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
         return failedMessages;
     }
 
-    final @Nullable PipeValidity pipesIfPresent() {
-        return pipes;
+    /** Returns whether any feature has a need. */
+    public final boolean needs(EntityFeature.Need need) {
+        for (EntityFeature feature : features) {
+            if (feature != null && feature.needs(need)) { // Another thread may see an array that is being filled.
+                return true;
+            }
+        }
+        return false;
     }
 
-    final PipeValidity getOrCreatePipes() {
-        if (pipes == null) {
-            pipes = new PipeValidity();
+    /** Returns the feature of a class, or null if it has not been created. */
+    public final <F extends EntityFeature> @Nullable F findFeature(Class<F> type) {
+        for (EntityFeature feature : features) {
+            if (type.isInstance(feature)) {
+                return type.cast(feature);
+            }
         }
-        return pipes;
+        return null;
+    }
+
+    /** Removes a feature that has nothing left to do. */
+    public final void removeFeature(EntityFeature feature) {
+        features[Arrays.asList(features).indexOf(feature)] = EntityFeature.NONE;
+    }
+
+    final @Nullable ParkedRequest findParked(KeyedRequestId id) {
+        ParkedRequest found = null;
+        for (int index = 0; found == null && index < features.length; index++) {
+            found = features[index].findParked(id);
+        }
+        return found;
+    }
+
+    final EntityFeature getOrCreateFeature(Object subject, EntityInstance instance) {
+        List<EntityFeature.Type> types = shard.featureTypes();
+        int index = 0;
+        while (!types.get(index).accepts().test(subject)) {
+            index++;
+        }
+        if (features.length == 0) {
+            features = Collections.nCopies(types.size(), EntityFeature.NONE).toArray(new EntityFeature[0]);
+        }
+        if (features[index] == EntityFeature.NONE) {
+            features[index] = types.get(index).factory().apply(instance);
+        }
+        return features[index];
+    }
+
+    final void forEachFeature(Consumer<EntityFeature> action) {
+        for (EntityFeature feature : features) {
+            action.accept(feature);
+        }
+    }
+
+    final void closeFeatures() {
+        for (int index = 0; index < features.length; index++) {
+            if (!features[index].close()) {
+                features[index] = EntityFeature.NONE;
+            }
+        }
     }
 }

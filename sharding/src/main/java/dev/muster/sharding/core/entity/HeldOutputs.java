@@ -1,15 +1,53 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** The outputs of a dormant instance that wait until the entity is revived. Not thread safe: the instance owns it. */
+/** The outputs of a dormant instance that wait until the entity is revived. Not thread safe. */
 final class HeldOutputs {
     /** The outputs that start a timer, by its key. The delays begin with the revival. */
-    final Map<String, BehaviorOutput> timers = new LinkedHashMap<>();
+    private final Map<String, BehaviorOutput> timers = new LinkedHashMap<>();
 
-    /** The outputs of the handler that is reviving the entity. Empty until there is one. */
-    List<BehaviorOutput> reviving = List.of();
+    private @Nullable Turn reviving;
+
+    /**
+     * Holds a turn that writes, or is that of a query and does more than reply or reject. A deferred reply may depend
+     * on a held timer, except in a process, which has none before it is started.
+     */
+    boolean tryHold(Turn turn) {
+        EntityInstance instance = turn.instance();
+        boolean mayNeedTimer = turn.effect() instanceof BehaviorOutput.DeferReply
+                && instance.mailbox().entities().typeContext().protocol().process() == null;
+        if (instance.behavior().hasPendingWrite()
+                || (turn.request() != null && (turn.outputs().size() > 1 || mayNeedTimer))) {
+            reviving = turn;
+        }
+        return reviving != null;
+    }
+
+    boolean tryHoldTimer(BehaviorOutput output) {
+        if (output instanceof BehaviorOutput.Schedule timer) {
+            timers.put(timer.key(), output);
+        } else if (output instanceof BehaviorOutput.Repeat timer) {
+            timers.put(timer.key(), output);
+        } else if (output instanceof BehaviorOutput.Cancel cancel) {
+            timers.remove(cancel.key());
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    Collection<BehaviorOutput> timers() {
+        return timers.values();
+    }
+
+    /** Returns the turn that is reviving the entity, or null until there is one. */
+    @Nullable
+    Turn reviving() {
+        return reviving;
+    }
 }

@@ -36,11 +36,7 @@ final class Inputs {
             return delivery.key() instanceof SettlementQueryKey ? Input.Request.SETTLEMENT_QUERY : Input.Request.CALL;
         } else if (message instanceof Input input) {
             return input;
-        } else if (message instanceof RepairCommand) {
-            return Input.Request.REPAIR;
-        } else if (message instanceof Piped) {
-            return Input.OwnWork.PIPE_RESULT;
         }
-        return message instanceof Watchers.Command ? Input.Poll.REFRESH : Input.OwnWork.CONTINUATION;
+        return message instanceof FeatureInput input ? input.kind() : Input.OwnWork.CONTINUATION;
     }
 }

@@ -1,27 +1,21 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.MessageForwarder;
-import dev.muster.sharding.core.behavior.WriteBlockedException;
-import dev.muster.sharding.core.delivery.DeferredOutboxReply;
+import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Inbox;
 import dev.muster.sharding.core.delivery.Outbox;
-import dev.muster.sharding.core.delivery.Reminders;
-import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;
-import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -31,10 +25,10 @@ import org.slf4j.Logger;
 /**
  * Sends the outbox messages of one entity instance until each is answered. It also sends settlement queries, which ask
  * the sender of a handled message whether it can be removed from the inbox. Replies arrive through the mailbox, and
- * {@link ReplyRunner} runs their handlers. A message whose delivery or reply handler fails delays only the messages to
+ * a {@link ReplyTurn} runs their handlers. A message whose delivery or reply handler fails delays only the messages to
  * the same receiver. Not thread safe: the instance owns it.
  */
-final class MessageRelay {
+public final class MessageRelay implements EntityFeature {
     private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
     /**
      * The fact that a message was answered is stored with the entity's next write, or by a separate write if there is
@@ -52,7 +46,9 @@ final class MessageRelay {
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
+    private final EntityInstance instance;
     private final EntityMailbox mailbox;
+    private final DeliveryProgress progress;
     private final EntityTypeContext typeContext;
     private final DeliveryTracker tracker;
     private final ReminderSchedule reminders;
@@ -70,12 +66,29 @@ final class MessageRelay {
 
     private long progressFlushNanos;
     private long lastErasureAttemptNanos;
-    /** Whether recovery is complete, so that the delivery state reflects what is stored. */
-    private boolean isRecovered;
+    /** An input that waits for a node lease, and needs the relay of the current instance. */
+    private interface RelayInput extends FeatureInput {
+        void handle(MessageRelay relay);
+
+        @Override
+        default void handle(EntityInstance instance) {
+            MessageRelay relay = instance.mailbox().findFeature(MessageRelay.class);
+            if (relay != null && instance.mailbox().hasLease()) {
+                handle(relay);
+            } else if (relay != null) {
+                instance.mailbox().tellAfter(NO_LEASE_DELAY, this);
+            }
+        }
+    }
 
     /** The outcome of sending the outbox message with the given number: a reply or a failure. */
     record SendOutcome(
-            long number, @Nullable Object reply, @Nullable Throwable failure) {
+            long number, @Nullable Object reply, @Nullable Throwable failure) implements RelayInput {
+        @Override
+        public void handle(MessageRelay relay) {
+            relay.onOutcome(this);
+        }
+
         /** Returns whether the receiver has replied to the message or rejected it. */
         boolean isAnswer() {
             return failure == null || failure instanceof RequestRejected;
@@ -83,20 +96,40 @@ final class MessageRelay {
     }
 
     /** A sender's answer to whether a message in this entity's inbox is settled, that is, will never be sent again. */
-    record SettlementResult(HandledMessage message, boolean isSettled) {}
+    record SettlementResult(HandledMessage message, boolean isSettled) implements RelayInput {
+        @Override
+        public void handle(MessageRelay relay) {
+            relay.onSettlementResult();
+        }
+    }
 
     /** A timer message that makes the relay retry its sends and store its progress. */
-    record Tick(MessageRelay relay, long dueNanos) {}
+    record Tick(MessageRelay origin, long dueNanos) implements RelayInput {
+        @Override
+        public void handle(MessageRelay relay) {
+            if (relay.acceptTick(this) && !(relay.takeDueProgressFlush() && relay.instance.storeDeliveryProgress())) {
+                relay.sendPending();
+            }
+        }
+    }
 
-    MessageRelay(EntityMailbox mailbox, EntityTypeContext typeContext) {
-        this.mailbox = mailbox;
-        this.typeContext = typeContext;
-        this.tracker = new DeliveryTracker(
-                typeContext.protocol(),
-                typeContext.retention(),
-                mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2));
-        this.reminders = new ReminderSchedule(mailbox, tracker);
-        this.isRecovered = mailbox.isActive() || mailbox.isDormant();
+    private MessageRelay(EntityInstance instance, DeliveryProgress progress) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+        this.progress = progress;
+        this.typeContext = instance.typeContext();
+        this.tracker = instance.getOrCreateTracker();
+        this.reminders = new ReminderSchedule(instance, progress.failedAttempts());
+    }
+
+    /** Returns this feature's type for the shard that {@code progress} belongs to. */
+    public static Type type(DeliveryProgress progress) {
+        return new Type(
+                StoredWork.class::isInstance, instance -> new MessageRelay(instance, progress), progress::remove);
+    }
+
+    DeliveryProgress progress() {
+        return progress;
     }
 
     DeliveryTracker tracker() {
@@ -107,84 +140,53 @@ final class MessageRelay {
         return new EntityName(typeContext.typeName(), mailbox.entityId());
     }
 
-    ReminderSchedule reminders() {
-        return reminders;
+    @Override
+    public void receive(Object work) {
+        if (work == StoredWork.RECOVERED) {
+            tracker.restoreRetryState(progress.takeRetryState(mailbox.entityId()));
+            publishUnanswered();
+            removeResolvedFailures();
+            return;
+        }
+        if (work == StoredWork.AWAITED_BY_ERASURE) {
+            lastErasureAttemptNanos = mailbox.platform().nanoTime();
+        }
+        sendPending();
+        if (work == StoredWork.DUE) {
+            reminders.fireNext();
+        } else if (work == StoredWork.COMMITTED
+                && instance.behavior().state() instanceof ProcessState process
+                && process.isFinished()) {
+            instance.wakeup().update(); // This withdraws the wake-up for its last step.
+        }
     }
 
-    /**
-     * Restores the retry state of the previous instance, and ensures that a wake-up is scheduled for the recovered
-     * work.
-     */
-    void onRecovered() {
-        isRecovered = true;
-        tracker.restoreRetryState(mailbox.shard().deliveryProgress().takeRetryState(mailbox.entityId()));
-        publishUnanswered();
-        removeResolvedFailures();
-        reminders.restoreWakeup();
-    }
-
-    /** Returns whether the outbox is not empty or a reminder is due. */
-    boolean hasWorkNow() {
+    private void onOutcome(SendOutcome outcome) {
         Outbox outbox = tracker.outbox();
-        return (outbox != null && outbox.size() > 0) || reminders.isAnyDue();
-    }
-
-    /** Delays the next attempt of a reply or a reminder whose handler or write has failed. Ignores any other input. */
-    void backOffFailedInput(@Nullable Object input, Throwable cause) {
-        Outbox outbox = tracker.outbox();
-        if (input instanceof Reminder reminder) {
-            reminders.postpone(reminder, Reminders.RETRY_DELAY, cause);
-        } else if (input instanceof SendOutcome outcome && outbox != null) {
-            OutgoingMessage message = outbox.findInFlight(outcome.number());
-            if (message != null) {
-                onDeliveryFailed(outbox, message, outcome, cause);
+        OutgoingMessage message = outbox == null ? null : outbox.findInFlight(outcome.number());
+        if (outbox != null && message != null) {
+            new ReplyTurn(instance, this, outbox, message, outcome).handle();
+            if (!mailbox.isWriting()) {
+                sendPending();
             }
         }
     }
 
-    /** Converts a reply to the form in which it is stored while its handler is blocked. */
-    DeferredOutboxReply toDeferredReply(SendOutcome outcome) {
-        OutgoingMessage message =
-                Objects.requireNonNull(Objects.requireNonNull(tracker.outbox()).findInFlight(outcome.number()));
-        Throwable rejection = outcome.failure();
-        return new DeferredOutboxReply(
-                message,
-                rejection == null
-                        ? EncodedReply.success(typeContext.outboxSender().encodeReply(message, outcome.reply()))
-                        : FailureCodec.rejected(
-                                rejection instanceof RequestRejected rejected
-                                        ? rejected.code().orElse(null)
-                                        : null,
-                                String.valueOf(rejection.getMessage()),
-                                rejection instanceof RequestRejected rejected
-                                        && rejected.outcome() == RequestOutcome.APPLIED));
-    }
-
-    /** Returns the rejection of a discarded message in the form in which it is stored while its handler is blocked. */
-    DeferredOutboxReply toDeferredRejection(RepairCommand command) {
-        return new DeferredOutboxReply(
-                Objects.requireNonNull(FailedAttempts.findMessage(command.item(), tracker)),
-                EncodedReply.failure(ReplyStatus.REJECTED, RepairCommand.DISCARD_REASON));
+    @Override
+    public void onCommitted(List<Envelope> journalEntries) {
+        removeResolvedFailures();
     }
 
     /** Stops listing the messages and reminders that are no longer pending as overdue. */
-    void removeResolvedFailures() {
-        mailbox.shard().deliveryProgress().failedAttempts().removeResolved(mailbox.entityId(), tracker);
-    }
-
-    /** Starts the settlement queries and deliveries that can unblock a write. */
-    void startUnblocking(WriteBlockedException blocked) {
-        if (blocked.isErasure()) {
-            lastErasureAttemptNanos = mailbox.platform().nanoTime();
-        }
-        sendPending();
+    private void removeResolvedFailures() {
+        progress.failedAttempts().removeResolved(mailbox.entityId(), tracker);
     }
 
     /** Hands the delivery progress to the next instance. */
-    void close() {
-        if (isRecovered) {
-            mailbox.shard().deliveryProgress().saveRetryState(mailbox.entityId(), tracker.retryState());
-        }
+    @Override
+    public boolean close() {
+        progress.saveRetryState(mailbox.entityId(), tracker.retryState());
+        return false;
     }
 
     private void publishUnanswered() {
@@ -194,7 +196,7 @@ final class MessageRelay {
             Instant oldest = Instant.ofEpochMilli(TimeUnit.MICROSECONDS.toMillis(outbox.oldestUnsettledNumber()));
             unanswered = new UnansweredMessages(mailbox.entityId(), outbox.unansweredCount(), oldest);
         }
-        mailbox.shard().deliveryProgress().setUnanswered(mailbox.entityId(), unanswered);
+        progress.setUnanswered(mailbox.entityId(), unanswered);
     }
 
     /**
@@ -269,22 +271,21 @@ final class MessageRelay {
         }
     }
 
-    /**
-     * Returns whether an outbox message or a settlement query is awaiting its reply, which passivation would lose.
-     * Thread safe; the result may be stale.
-     */
-    boolean isSending() {
+    /** Passivation would lose the replies to the messages and settlement queries in flight. */
+    @Override
+    public boolean needs(Need need) {
         Outbox outbox = tracker.outbox();
         Inbox inbox = tracker.inbox();
-        return (outbox != null && outbox.hasMessagesInFlight()) || (inbox != null && inbox.hasQueriesInFlight());
+        return need == Need.RESIDENCE
+                && ((outbox != null && outbox.hasMessagesInFlight()) || (inbox != null && inbox.hasQueriesInFlight()));
     }
 
     /**
      * Consumes a tick. Returns false if it is stale, because it belongs to an earlier instance or an earlier tick has
      * replaced it. Accepting a replaced tick would double the ticks in each round, because a round can schedule two.
      */
-    boolean acceptTick(Tick tick) {
-        boolean isExpected = tick.relay() == this && isTickScheduled && tick.dueNanos() == nextTickNanos;
+    private boolean acceptTick(Tick tick) {
+        boolean isExpected = tick.origin() == this && isTickScheduled && tick.dueNanos() == nextTickNanos;
         isTickScheduled &= !isExpected;
         return isExpected;
     }
@@ -293,7 +294,7 @@ final class MessageRelay {
      * Returns whether a reply has waited long enough for another write to store it. If so, its wait starts again, in
      * case it cannot be stored now.
      */
-    boolean takeDueProgressFlush() {
+    private boolean takeDueProgressFlush() {
         boolean isDue = isProgressFlushScheduled && mailbox.platform().nanoTime() - progressFlushNanos >= 0;
         isProgressFlushScheduled &= !isDue;
         return isDue;
@@ -303,15 +304,8 @@ final class MessageRelay {
         return MessageForwarder.class.isAssignableFrom(typeContext.protocol().entityClass());
     }
 
-    /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */
-    boolean hasUnstoredProgress() {
-        Outbox outbox = tracker.outbox();
-        Inbox inbox = tracker.inbox();
-        return (outbox != null && outbox.hasUnstoredSettlements()) || (inbox != null && inbox.hasUnstoredEvictions());
-    }
-
     /** Applies the answers to settlement queries that no write has taken yet. */
-    void onSettlementResult() {
+    private void onSettlementResult() {
         Inbox inbox = tracker.inbox();
         // Continue only after progress, or the same query would repeat forever.
         if (inbox != null && applyArrivedResults(inbox)) {
@@ -342,9 +336,7 @@ final class MessageRelay {
 
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
-        mailbox.shard()
-                .deliveryProgress()
-                .failedAttempts()
+        progress.failedAttempts()
                 .recordMessage(self(), message, outbox.queuedBehindFirst(message.to()), outcome.isAnswer(), failure);
         int failures = outbox.onSendFailed(
                 message,

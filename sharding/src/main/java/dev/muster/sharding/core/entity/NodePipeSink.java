@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts the result of a pipe into the entity's mailbox.
  *
- * @param instanceNumber the {@linkplain PipeValidity number} of the instance that started the pipe
+ * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance that started the pipe
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  */
 record NodePipeSink(
-        EntityMailbox mailbox,
-        PipeValidity validity,
+        EntityInstance instance,
+        PipesAndTimers owner,
         int instanceNumber,
         @Nullable Duration resendInterval,
         @Nullable ObservedActivity span)
@@ -30,6 +30,7 @@ record NodePipeSink(
 
     @Override
     public void accept(Supplier<Object> request) {
+        EntityMailbox mailbox = instance.mailbox();
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
@@ -41,6 +42,7 @@ record NodePipeSink(
 
     @Override
     public Runnable runBlocking(String pool, Runnable work) {
+        EntityMailbox mailbox = instance.mailbox();
         return mailbox.entities().startBlockingCall(pool, () -> {
             EntityMdc mdc = EntityMdc.enter(mailbox);
             try {
@@ -53,7 +55,7 @@ record NodePipeSink(
 
     @Override
     public boolean isInstanceStopped() {
-        return !validity.isCurrent(instanceNumber);
+        return instance.isClosed();
     }
 
     private void runInSpan(Runnable work) {

@@ -46,7 +46,7 @@ public final class OverdueWork implements Extension {
     public List<OverdueItem> list(Duration minAge, long nowMillis) {
         return shards.stream()
                 .flatMap(shard -> Stream.concat(
-                        shard.context().deliveryProgress().failedAttempts().stream(),
+                        shard.deliveryProgress().failedAttempts().stream(),
                         shard.context().unreadableEntities().stream()))
                 .filter(item -> item.isStart() || Math.max(0, nowMillis - item.sinceMillis()) >= minAge.toMillis())
                 .sorted(Comparator.comparingLong(OverdueItem::sinceMillis))
@@ -63,7 +63,7 @@ public final class OverdueWork implements Extension {
         for (ShardHost shard : shards) {
             OverdueItem item = key.equals(OverdueItem.START_KEY)
                     ? shard.context().unreadableEntities().find(entity.id())
-                    : shard.context().deliveryProgress().failedAttempts().find(entity.id(), key);
+                    : shard.deliveryProgress().failedAttempts().find(entity.id(), key);
             if (item != null && item.entity().equals(entity)) {
                 RepairCommand command = new RepairCommand(item, action);
                 if (item.isStart()) {

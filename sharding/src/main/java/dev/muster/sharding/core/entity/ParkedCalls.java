@@ -21,10 +21,10 @@ final class ParkedCalls {
     /** The latest pipe result or timer that belongs to this work. */
     private @Nullable Object continuation;
 
-    /** Returns whether the pipes and timers of an input's handler belong to this work. */
+    /** Returns whether the pipes and timers of a turn belong to this work. */
     @SuppressWarnings("ReferenceEquality") // two timers may have equal messages
-    boolean isContinuedBy(@Nullable Object input) {
-        return input != null && input == continuation;
+    boolean isContinuedBy(Turn turn) {
+        return continuation != null && turn.input() == continuation;
     }
 
     void onPipeStarted(PipeSink pipe) {

@@ -64,15 +64,10 @@ final class ParkedRequests {
     /** The requests whose reply was taken back, each with the identity of the postponed input that had given it. */
     private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
 
-    private final List<Parked> inWrite = new ArrayList<>();
-    private final ParkedCalls calls = new ParkedCalls();
     private long lastCopyNanos;
 
-    /** When an erasure first had to wait for {@link #calls}; null if none has. */
+    /** When an erasure first had to wait for a call; null if none has. */
     private @Nullable Long erasureBlockedNanos;
-
-    /** The mailbox message for a reply that was given outside the entity's own code. */
-    record LateReply(Runnable action) {}
 
     ParkedRequests(EntityMailbox mailbox, EntityBehavior behavior, EntityTypeContext typeContext) {
         this.mailbox = mailbox;
@@ -80,8 +75,20 @@ final class ParkedRequests {
         this.typeContext = typeContext;
     }
 
-    ParkedCalls calls() {
-        return calls;
+    private boolean isCallRunning() {
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        return pipes != null && pipes.hasParkedCall();
+    }
+
+    /** The next owner would repeat the call. The wait is short, because it holds up the whole shard. */
+    boolean shouldAwaitPipe() {
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        return mailbox.shard().isStopping()
+                && pipes != null
+                && pipes.hasStartedParkedPipe()
+                && behavior.hasPendingPipes()
+                && isAwaited()
+                && mailbox.shard().stoppingForNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
     }
 
     void add(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
@@ -137,7 +144,7 @@ final class ParkedRequests {
         if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
             erasureBlockedNanos = mailbox.platform().nanoTime();
         }
-        long endNanos = erasureBlockedNanos + Backlog.HAND_OFF_GRACE_NANOS;
+        long endNanos = erasureBlockedNanos + ShardContext.HAND_OFF_GRACE_NANOS;
         boolean mayEndCall = behavior.hasAfterCommitActions();
         BooleanSupplier isOver = () -> !hasUnansweredCall()
                 || (mailbox.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
@@ -152,7 +159,7 @@ final class ParkedRequests {
     }
 
     private boolean hasUnansweredCall() {
-        return calls.isAnyRunning() && isAwaited() && answered.size() < bySource.size();
+        return isCallRunning() && isAwaited() && answered.size() < bySource.size();
     }
 
     boolean hasUnsentReplies() {
@@ -164,8 +171,9 @@ final class ParkedRequests {
     }
 
     /** Adds the replies that have been given to the write that the tracker has prepared. */
-    void addRepliesTo(DeliveryTracker tracker) {
-        inWrite.clear();
+    void addRepliesTo(Turn turn, DeliveryTracker tracker) {
+        setRewritten(turn.input(), !(turn.effect() instanceof BehaviorOutput.StoreDeliveryState));
+        List<Parked> inWrite = new ArrayList<>();
         List<StoredReply> replies = new ArrayList<>();
         List<DeliveryEntry> messages = new ArrayList<>();
         long bytes = 0;
@@ -187,17 +195,8 @@ final class ParkedRequests {
         }
         if (!inWrite.isEmpty()) {
             tracker.addToPendingWrite(replies, messages);
+            turn.whenStored(() -> inWrite.forEach(Parked::onStored));
         }
-    }
-
-    void onWriteCommitted() {
-        for (Parked parked : inWrite) {
-            parked.isStored = true;
-            if (parked.isReleased) {
-                parked.sendReply();
-            }
-        }
-        inWrite.clear();
     }
 
     /**
@@ -206,7 +205,7 @@ final class ParkedRequests {
      */
     void onErased() {
         answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
-        if (calls.isAnyRunning()) {
+        if (isCallRunning()) {
             EncodedReply failure = EncodedReply.failure(
                     ReplyStatus.ENTITY_FAILED,
                     mailbox.label() + " was erased while a call for this request was running; its outcome is unknown");
@@ -216,14 +215,8 @@ final class ParkedRequests {
 
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
     void onEffectsDiscarded(@Nullable Object input) {
-        inWrite.clear();
         answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
         setRewritten(input, false);
-    }
-
-    /** Is called after each handler, before its outputs are performed or discarded. */
-    void onHandlerReturned(@Nullable Object input, boolean isWriting) {
-        setRewritten(input, isWriting);
     }
 
     private void setRewritten(@Nullable Object input, boolean isRewritten) {
@@ -338,10 +331,10 @@ final class ParkedRequests {
             if (behavior.tryDeferSend(this::release)) {
                 setReply(reply, rejection);
             } else {
-                mailbox.tell(new LateReply(() -> {
+                mailbox.tell((FeatureInput) instance -> {
                     setReply(reply, rejection);
                     release();
-                }));
+                });
             }
         }
 
@@ -351,6 +344,13 @@ final class ParkedRequests {
                 encodedReply = encoded;
                 requeued.remove(this);
                 answered.add(this);
+            }
+        }
+
+        void onStored() {
+            isStored = true;
+            if (isReleased) {
+                sendReply();
             }
         }
 
@@ -369,7 +369,7 @@ final class ParkedRequests {
          * reference to the queue.
          */
         boolean canBeHandledAnew() {
-            return !calls.isAnyRunning() && (isRewritten || isLongAgo(requeuedNanos));
+            return !isCallRunning() && (isRewritten || isLongAgo(requeuedNanos));
         }
 
         void failForGood(EncodedReply failure) {

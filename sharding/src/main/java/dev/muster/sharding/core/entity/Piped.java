@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.lifecycle.Input;
 import java.time.Duration;
 import java.util.function.Supplier;
 
@@ -7,19 +8,35 @@ import java.util.function.Supplier;
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
  * context. The simple name of this class is a documented metric and span label, so it must not change.
  */
-record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend) {
-    /** Returns whether the result must be dropped; see {@link PipeValidity}. */
-    boolean isObsolete() {
-        return sink.validity().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
+record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend)
+        implements FeatureInput {
+    @Override
+    public Input kind() {
+        return Input.OwnWork.PIPE_RESULT;
     }
 
-    /** Postpones a result whose parked request may be about to start the work again, and returns whether it did. */
-    boolean tryAwaitResend() {
-        Duration interval = sink.resendInterval();
-        if (interval == null || hasAwaitedResend || !sink.isInstanceStopped()) {
-            return false;
+    @Override
+    public void handle(EntityInstance instance) {
+        EntityMailbox mailbox = instance.mailbox();
+        Duration resendInterval = sink.resendInterval();
+        if (sink.owner().isObsolete(sink.instanceNumber(), resendInterval != null)) {
+            mailbox.entities().counters().undeliveredRequests.increment();
+        } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
+            // Its parked request may be about to start the work again.
+            sink.instance().mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, true));
+        } else if (!mailbox.hasLease()) {
+            mailbox.tellAfter(NO_LEASE_DELAY, this);
+        } else {
+            sink.owner().onPipeEnded(this);
+            Turn turn = new Turn(instance, this) {
+                @Override
+                protected void retryLater(RuntimeException reason) {
+                    instance.behavior().markPipePendingAgain();
+                    mailbox.tellAfter(retryDelayFor(reason), Piped.this);
+                }
+            };
+            turn.perform(turn.runHandler(
+                    Piped.class, trace, () -> instance.behavior().receivePiped(request)));
         }
-        sink.mailbox().tellAfter(interval, new Piped(sink, request, trace, true));
-        return true;
     }
 }

@@ -1,21 +1,32 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeferredOutboxReply;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Reminders;
-import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Tracks when the reminders of one entity instance are due, postponed or blocked, and keeps the entity's entry in the
- * shard's wake-up schedule up to date. {@link ReminderRunner} fires them. Not thread safe.
+ * Fires the due reminders of one entity instance. One that fails, cannot be read or has to wait is postponed, so that
+ * the others still fire. Not thread safe.
  */
 final class ReminderSchedule {
     private static final Logger LOG = OneLineLogger.of(ReminderSchedule.class);
@@ -23,81 +34,105 @@ final class ReminderSchedule {
     /** A blocked reminder is tried again this often, in case the end of its wait goes unnoticed. */
     private static final Duration BLOCKED_RETRY_DELAY = Duration.ofSeconds(5);
 
+    private static final Duration UNREADABLE_RETRY_DELAY = Duration.ofMinutes(1);
+
+    private final EntityInstance instance;
     private final EntityMailbox mailbox;
     private final DeliveryTracker tracker;
-    /** The time that this instance has registered in the wake-up schedule. */
-    private long registeredMillis = WakeupSchedule.NEVER;
+    private final FailedAttempts failedAttempts;
+
     /** The reminders whose writes are blocked by pending outbox messages. Null until there is one. */
     private @Nullable Map<Reminder, WriteBlockedException> blocked;
 
     private boolean hasLoggedBlocked;
 
-    ReminderSchedule(EntityMailbox mailbox, DeliveryTracker tracker) {
-        this.mailbox = mailbox;
-        this.tracker = tracker;
+    ReminderSchedule(EntityInstance instance, FailedAttempts failedAttempts) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+        this.tracker = instance.getOrCreateTracker();
+        this.failedAttempts = failedAttempts;
     }
 
-    /** Starts a write, after registering a wake-up if the work that it adds needs an earlier one. */
-    void startWrite(long wakeupMillis, Runnable write) {
-        if (wakeupMillis < registeredMillis) {
-            Runnable waitingWrite = () -> {
-                registeredMillis = wakeupMillis;
-                write.run();
-            };
-            mailbox.shard()
-                    .registerWakeup(
-                            mailbox.entityId(),
-                            wakeupMillis,
-                            failure -> mailbox.tell(new WakeupRegistered(tracker, waitingWrite, failure)));
-        } else {
-            write.run();
+    /** Fires due reminders until one writes, or else registers the next wake-up. Requires a node lease. */
+    void fireNext() {
+        for (Reminder due = firstDue(); due != null; due = firstDue()) {
+            fire(due);
+            if (mailbox.isWriting()) {
+                mailbox.requestWakeup(); // The next one goes through the mailbox, so that it does not starve requests.
+                return;
+            }
         }
+        instance.wakeup().update();
     }
 
-    /** Registers the wake-up for recovered work again, in case the wake-up schedule has lost it. */
-    void restoreWakeup() {
-        long wakeupMillis = nextWakeupMillis();
-        if (wakeupMillis != WakeupSchedule.NEVER) {
-            mailbox.shard().registerWakeup(mailbox.entityId(), wakeupMillis, failure -> {});
+    private void fire(Reminder due) {
+        Turn turn = new ReminderTurn(due);
+        List<BehaviorOutput> outputs;
+        try {
+            outputs = runHandler(turn, due);
+        } catch (Throwable unreadable) { // A request's constructor and an upcast are user code.
+            turn.endObservation(Result.REFUSED, null);
+            LOG.warn(
+                    "{} failed to decode its reminder [{}] and will retry later: [{}]",
+                    mailbox.label(),
+                    due.name(),
+                    RequestRejector.describeFailure(unreadable));
+            postpone(due, UNREADABLE_RETRY_DELAY, unreadable);
+            return;
         }
+        tracker.beginReminder(due);
+        turn.perform(outputs);
     }
 
-    /** Replaces the entity's entry in the wake-up schedule with the time of its next work. */
-    void updateWakeup() {
-        registeredMillis = nextWakeupMillis();
-        mailbox.shard().rescheduleWakeup(mailbox.entityId(), registeredMillis);
-    }
-
-    /** Avoids a wake-up for work that has been done since it was registered. Requires a node lease. */
-    void beforePassivation() {
-        if (registeredMillis != WakeupSchedule.NEVER) {
-            updateWakeup();
+    /**
+     * Runs the handler of a reminder.
+     *
+     * @throws ReleaseMismatchException if this release does not know the request
+     * @throws UnserializableMessage if the request cannot be decoded
+     */
+    private List<BehaviorOutput> runHandler(Turn turn, Reminder due) {
+        EntityTypeContext typeContext = instance.typeContext();
+        EntityBehavior behavior = instance.behavior();
+        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
+        if (deferred == null) {
+            Object request = typeContext.protocol().decodeRequest(due.request());
+            return turn.runHandler(request.getClass(), due.trace(), () -> behavior.receiveWithoutCaller(request));
         }
+        OutgoingMessage message = deferred.message();
+        EncodedReply answer = deferred.answer();
+        Object sent = typeContext.outboxSender().decodeMessage(message);
+        List<BehaviorOutput> outputs = turn.runHandler(
+                ReplyTurn.Answer.class,
+                due.trace(),
+                () -> answer.status() == ReplyStatus.SUCCESS
+                        ? behavior.receiveReply(
+                                message.tag(), sent, typeContext.outboxSender().decodeReply(message, answer.value()))
+                        : behavior.receiveRejection(
+                                message.tag(),
+                                sent,
+                                FailureCodec.decodeCode(answer.value()),
+                                answer.text(),
+                                FailureCodec.isApplied(answer.value())
+                                        ? RequestOutcome.APPLIED
+                                        : RequestOutcome.NOT_APPLIED));
+        return outputs == null ? behavior.storeDeliveryState() : outputs;
     }
 
-    boolean isAnyDue() {
-        return firstDue() != null;
-    }
-
-    @Nullable
-    Reminder firstDue() {
+    private @Nullable Reminder firstDue() {
         Reminders reminders = tracker.reminders();
         return reminders == null ? null : reminders.firstDue(mailbox.platform().currentTimeMillis());
     }
 
-    void postpone(Reminder reminder, Duration delay, Throwable cause) {
+    private void postpone(Reminder reminder, Duration delay, Throwable cause) {
         Reminders reminders = tracker.reminders();
         if (reminders != null) {
             reminders.postponeUntil(reminder, mailbox.platform().currentTimeMillis() + delay.toMillis());
-            mailbox.shard()
-                    .deliveryProgress()
-                    .failedAttempts()
-                    .recordReminder(new EntityName(mailbox.entityType(), mailbox.entityId()), reminder, cause);
+            failedAttempts.recordReminder(new EntityName(mailbox.entityType(), mailbox.entityId()), reminder, cause);
         }
     }
 
     /** Postpones a reminder until its wait is over, or until the next periodic attempt. */
-    void block(Reminder reminder, WriteBlockedException cause) {
+    private void block(Reminder reminder, WriteBlockedException cause) {
         if (blocked == null) {
             blocked = new LinkedHashMap<>();
         }
@@ -132,8 +167,31 @@ final class ReminderSchedule {
         return !blocked.isEmpty();
     }
 
-    private long nextWakeupMillis() {
-        return tracker.nextWakeupMillis(
-                mailbox.platform().currentTimeMillis(), mailbox.platform().nanoTime());
+    private final class ReminderTurn extends Turn {
+        private final Reminder due;
+
+        ReminderTurn(Reminder due) {
+            super(instance, due);
+            this.due = due;
+        }
+
+        @Override
+        protected boolean isStoredWork() {
+            return true;
+        }
+
+        @Override
+        protected void onFailed(Throwable cause) {
+            postpone(due, Reminders.RETRY_DELAY, cause);
+        }
+
+        @Override
+        protected void retryLater(RuntimeException reason) {
+            if (reason instanceof WriteBlockedException cause) {
+                block(due, cause);
+            } else {
+                postpone(due, retryDelayFor(reason), reason);
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -13,9 +14,9 @@ import org.slf4j.Logger;
 
 /**
  * An operator's command to retry or discard one {@link OverdueItem}. It is a mailbox input that never leaves the node,
- * so it is not part of the entity's protocol. {@link RepairRunner} carries it out. Thread safe.
+ * so it is not part of the entity's protocol. A {@link RepairTurn} carries it out. Thread safe.
  */
-public final class RepairCommand {
+public final class RepairCommand implements FeatureInput {
     /** The reason that the sender's {@code onRejected} handler receives for a discarded message. */
     static final String DISCARD_REASON = FailureCodec.DISCARDED;
 
@@ -73,6 +74,18 @@ public final class RepairCommand {
         return result.getNow(unknownResult("the entity has not finished in time"));
     }
 
+    @Override
+    public Input kind() {
+        return Input.Request.REPAIR;
+    }
+
+    @Override
+    public void handle(EntityInstance instance) {
+        if (tryClaim()) {
+            new RepairTurn(instance, this).handle();
+        }
+    }
+
     OverdueItem item() {
         return item;
     }
@@ -81,7 +94,7 @@ public final class RepairCommand {
         return action;
     }
 
-    boolean tryClaim() {
+    private boolean tryClaim() {
         return isClaimed.compareAndSet(false, true);
     }
 
@@ -104,7 +117,8 @@ public final class RepairCommand {
         result.complete(unknownResult(description));
     }
 
-    void refuse(String reason) {
+    @Override
+    public void refuse(String reason) {
         result.complete(new Result(Status.NOT_DONE, "did not " + verb() + " " + item.label() + ": " + reason));
     }
 

@@ -20,8 +20,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
- * duplicates from the delivery state. There is one for each entity type; thread safe.
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers copies by the rules of {@link KeyedRequests}. There is one for each entity type; thread safe.
  */
 final class RequestAdmission {
     private final EntityTypeContext typeContext;
@@ -29,22 +28,28 @@ final class RequestAdmission {
     private final RequestRejector rejector;
     private final KeyedRequests keyedRequests;
 
-    RequestAdmission(EntityTypeContext typeContext, ShardingStats counters, RequestRejector rejector) {
-        this.typeContext = typeContext;
-        this.counters = counters;
-        this.rejector = rejector;
+    /** A poll for live updates, whose query is decoded unless it is {@link WatchKey#NO_QUERY}. */
+    public record Poll(RequestDelivery delivery, WatchKey key, Object query) {}
+
+    /** A copy of a request whose reply an earlier instance has given, but not stored. */
+    public record Resumed(RequestDelivery delivery, UnstoredReplies.Entry reply) {}
+
+    RequestAdmission(LocalEntities entities) {
+        this.typeContext = entities.typeContext();
+        this.counters = entities.counters();
+        this.rejector = entities.rejector();
         this.keyedRequests = new KeyedRequests(typeContext.protocol());
     }
 
     /**
-     * Returns the decoded request for the handler. Returns null if the request has already been answered, because it
-     * needs no handler or cannot be handled now.
+     * Answers a request, or starts its turn.
+     *
+     * @throws EntityFailure if the entity has to restart
      */
-    @Nullable
-    Object admit(RequestDelivery delivery, EntityInstance instance) {
-        if (!instance.hasLease()) {
+    void handle(RequestDelivery delivery, EntityInstance instance) {
+        if (!instance.mailbox().hasLease()) {
             rejector.rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
-            return null;
+            return;
         }
         if (delivery.key() instanceof SettlementQueryKey key) {
             DeliveryTracker tracker = instance.trackerIfPresent();
@@ -53,43 +58,48 @@ final class RequestAdmission {
             } else {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }
-            return null;
-        }
-        if (delivery.key() instanceof WatchKey && delivery.request() instanceof EncodedValue query) {
-            return query.equals(WatchKey.NO_QUERY) ? query : decodeOrReject(delivery, query);
+            instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
+            return;
         }
         String overloadReason = instance.behavior().overloadReason();
         if (overloadReason != null && delivery.key() == null) {
             rejectOverloaded(delivery, overloadReason);
-            return null;
+            return;
         }
         Object request = delivery.request() instanceof EncodedValue encoded
+                        && !(delivery.key() instanceof WatchKey && encoded.equals(WatchKey.NO_QUERY))
                 ? decodeOrReject(delivery, encoded)
                 : delivery.request();
-        if (request == null || delivery.key() == null) {
-            return request;
+        if (request == null) {
+            return;
         }
+        if (delivery.key() instanceof WatchKey key) {
+            instance.submit(new Poll(delivery, key, request));
+        } else if (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason)) {
+            Class<?> requestType = delivery.request() instanceof EncodedValue encoded
+                    ? typeContext.protocol().requestClass(encoded)
+                    : request.getClass();
+            new RequestTurn(instance, delivery, requestType).handle(request);
+        }
+    }
+
+    private boolean admitKeyed(
+            RequestDelivery delivery, Object request, EntityInstance instance, @Nullable String overloadReason) {
         if (tryTakeCopy(delivery, request, instance)) {
-            return null;
+            return false;
         }
         if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
             rejectOverloaded(delivery, overloadReason);
-            return null;
+            return false;
         }
-        if (delivery.key() instanceof OutboxMessageKey key
-                && !admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker())) {
-            return null;
-        }
-        instance.getOrCreateTracker().beginRequest(delivery.key(), request.getClass());
-        return request;
+        return !(delivery.key() instanceof OutboxMessageKey key)
+                || admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker());
     }
 
     /** Carries out the verdict on a keyed request. Returns false, and has done nothing, if its handler has to run. */
     boolean tryTakeCopy(RequestDelivery delivery, Object request, EntityInstance instance) {
         KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
-        ParkedRequest parked = instance.parkedIfPresent() == null
-                ? null
-                : instance.getOrCreateParked().find(id);
+        ParkedRequest parked = instance.mailbox().findParked(id);
         UnstoredReplies unstored = instance.mailbox().shard().unstoredReplies();
         KeyedRequests.Verdict verdict = keyedRequests.decide(
                 delivery,
@@ -111,7 +121,7 @@ final class RequestAdmission {
             if (reply == null) {
                 return false;
             }
-            instance.getOrCreateParked().resume(reply, delivery);
+            instance.submit(new Resumed(delivery, reply));
         }
         return verdict != KeyedRequests.Action.RUN_HANDLER;
     }

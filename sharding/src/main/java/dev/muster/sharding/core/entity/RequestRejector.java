@@ -3,7 +3,6 @@ package dev.muster.sharding.core.entity;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
@@ -39,7 +38,7 @@ final class RequestRejector {
     }
 
     /** Rejects a request that cannot be handled until a rollout is over. */
-    static void rejectUntilRolloutEnds(RequestDelivery delivery, ReleaseMismatchException reason) {
+    static void rejectUntilRolloutEnds(RequestDelivery delivery, RuntimeException reason) {
         String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
         delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
     }

@@ -15,7 +15,15 @@ final class RunningTimers {
      * The mailbox message of a timer, with a null period for a one-time timer. A periodic timer is rescheduled only
      * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
      */
-    record TimerFired(String key, Object request, @Nullable Duration period) {}
+    record TimerFired(String key, Object request, @Nullable Duration period) implements FeatureInput {
+        @Override
+        public void handle(EntityInstance instance) {
+            PipesAndTimers feature = instance.mailbox().findFeature(PipesAndTimers.class);
+            if (feature != null) {
+                feature.onTimerFired(instance, this);
+            }
+        }
+    }
 
     private record ScheduledTimer(TimerFired timerFired, Cancellable timer) {}
 

@@ -6,6 +6,8 @@ import dev.muster.sharding.core.keyed.KeyedRequests;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
@@ -16,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  * have to outlive an activation. Thread safe.
  */
 final class ShardContext {
+    /** How long work that cannot be handed over may delay a hand-off. */
+    public static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final LocalEntities entities;
     private final ActorRef ownerActor;
-    private final DeliveryProgress deliveryProgress;
+    private final List<EntityFeature.Type> featureTypes;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
@@ -28,10 +33,10 @@ final class ShardContext {
     private volatile boolean isStopped;
     private volatile @Nullable Predicate<RequestDelivery> handBack;
 
-    ShardContext(LocalEntities entities, ActorRef ownerActor) {
+    ShardContext(LocalEntities entities, ActorRef ownerActor, List<EntityFeature.Type> featureTypes) {
         this.entities = entities;
         this.ownerActor = ownerActor;
-        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
+        this.featureTypes = featureTypes;
         this.recentOutcomes =
                 new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
@@ -42,8 +47,13 @@ final class ShardContext {
         return entities;
     }
 
-    DeliveryProgress deliveryProgress() {
-        return deliveryProgress;
+    List<EntityFeature.Type> featureTypes() {
+        return featureTypes;
+    }
+
+    /** Is called for an entity that was erased, or that has recovered without delivery state. */
+    void forgetDeliveryState(String entityId) {
+        featureTypes.forEach(type -> type.forget().accept(entityId));
     }
 
     RecentOutcomes recentOutcomes() {

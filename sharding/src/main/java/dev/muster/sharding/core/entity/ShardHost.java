@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -29,6 +30,7 @@ public final class ShardHost {
 
     private final LocalEntities entities;
     private final ShardContext shard;
+    private final DeliveryProgress deliveryProgress;
     private final Activation.Host activationHost;
     private final long epoch;
     private final ActorRef ownerActor;
@@ -47,11 +49,12 @@ public final class ShardHost {
     /** Creates the host for a shard whose owner actor has started the given ownership epoch. */
     public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
         this.entities = entities;
-        this.shard = new ShardContext(entities, ownerActor);
-        this.activationHost = new Activation.Host(
-                shard,
-                new InputDispatcher(entities.typeContext(), entities.counters(), entities.rejector()),
-                this::onActivationClosed);
+        this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
+        this.shard = new ShardContext(
+                entities,
+                ownerActor,
+                List.of(MessageRelay.type(deliveryProgress), DeferredReplies.TYPE, PipesAndTimers.TYPE, Watchers.TYPE));
+        this.activationHost = new Activation.Host(shard, new RequestAdmission(entities), this::onActivationClosed);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }
@@ -74,9 +77,13 @@ public final class ShardHost {
         return shard;
     }
 
+    DeliveryProgress deliveryProgress() {
+        return deliveryProgress;
+    }
+
     /** Returns the entities with unanswered outbox messages, whether or not they are active. */
     public Collection<UnansweredMessages> unanswered() {
-        return shard.deliveryProgress().unanswered();
+        return deliveryProgress.unanswered();
     }
 
     public long epoch() {
@@ -285,7 +292,7 @@ public final class ShardHost {
         activations.values().forEach(activation -> activation.tell(Control.TERMINATE));
         completeStopIfEmpty();
         allEntitiesStopped.join();
-        shard.deliveryProgress().clear();
+        deliveryProgress.clear();
     }
 
     public Collection<Activation> activations() {

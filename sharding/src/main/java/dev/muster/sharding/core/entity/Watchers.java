@@ -1,15 +1,18 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.PipeCalls;
+import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -28,9 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Answers the polls of the nodes that watch one entity instance or follow its events. A poll is parked until there is
@@ -38,16 +41,19 @@ import org.jspecify.annotations.Nullable;
  * here outlives the instance, and the rate of replies is limited by how soon a node polls again.
  *
  * <p>Events and messages are sent as soon as they are committed. Queries run user code, so they are evaluated again by
- * a {@link Refresh} that queues behind the entity's other messages, once for any number of changes. A refresh is
+ * a <em>refresh</em> that queues behind the entity's other messages, once for any number of changes. A refresh is
  * one short slice: it takes the queries that have waited longest, as far as the {@link QueryAllowance} permits, and
  * queues another refresh for the rest. A query keeps its turn while its polls expire and are repeated.
  *
  * <p>Parked polls and their queries are charged to the memory budget. A poll without room is still answered if that is
  * possible at once, and is refused if it would have to wait. Its node then polls again after a backoff.
  *
- * <p>Not thread safe: the instance owns it, and drops it when the polls have stopped.
+ * <p>Not thread safe. The feature removes itself when the polls have stopped.
  */
-final class Watchers {
+public final class Watchers implements EntityFeature {
+    public static final Type TYPE = new Type(RequestAdmission.Poll.class::isInstance, Watchers::new);
+
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
 
     /** A poll is parked for one to two intervals. */
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(3);
@@ -60,7 +66,7 @@ final class Watchers {
 
     private final EntityBehavior behavior;
     private final EntityStorage storage;
-    private final Function<Object, BehaviorOutput> evaluateQuery;
+    private final EntityInstance instance;
     private final EntityMailbox mailbox;
     private final EntityTypeContext typeContext;
     private final MemoryBudget budget;
@@ -79,7 +85,6 @@ final class Watchers {
     /** Null while nobody follows the entity's events or messages. */
     private @Nullable UpdateLog log;
 
-    private List<Envelope> uncommittedEntries = List.of();
     private long ticks;
     private long changeCount;
     private boolean isRefreshPending;
@@ -95,13 +100,19 @@ final class Watchers {
     private boolean wasLogPolled;
 
     /** A message from the watchers to themselves, through the entity's mailbox. */
-    sealed interface Command {
-        Watchers target();
+    private record Command(Watchers target, boolean isTick) implements FeatureInput {
+        @Override
+        public Input kind() {
+            return Input.Poll.REFRESH;
+        }
+
+        @Override
+        public void handle(EntityInstance instance) {
+            if (instance.mailbox().findFeature(Watchers.class) == target) {
+                target.perform(this);
+            }
+        }
     }
-
-    private record Refresh(Watchers target) implements Command {}
-
-    private record Tick(Watchers target) implements Command {}
 
     /**
      * A poll that has reached the entity.
@@ -119,29 +130,25 @@ final class Watchers {
         }
     }
 
-    Watchers(
-            EntityMailbox mailbox,
-            EntityBehavior behavior,
-            EntityStorage storage,
-            Function<Object, BehaviorOutput> evaluateQuery) {
-        this.mailbox = mailbox;
-        this.behavior = behavior;
-        this.storage = storage;
-        this.evaluateQuery = evaluateQuery;
+    private Watchers(EntityInstance instance) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+        this.behavior = instance.behavior();
+        this.storage = instance.storage();
         this.typeContext = mailbox.entities().typeContext();
         this.budget = mailbox.entities().budget();
         this.pollMemory = new LiveMemory(budget);
         this.replyMemory = new LiveMemory(budget);
         this.allowance = new QueryAllowance(mailbox.platform().nanoTime());
-        mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
+        mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Command(this, true)));
     }
 
-    /**
-     * Answers or parks a poll. Requires a node lease.
-     *
-     * @param request the decoded query, or {@link WatchKey#NO_QUERY}
-     */
-    void onPoll(RequestDelivery delivery, WatchKey key, Object request) {
+    /** Answers or parks a poll. Requires a node lease. */
+    @Override
+    public void receive(Object work) {
+        RequestAdmission.Poll admitted = (RequestAdmission.Poll) work;
+        RequestDelivery delivery = admitted.delivery();
+        WatchKey key = admitted.key();
         long remainingMillis = delivery.replyTo().remainingMillis();
         boolean mayWait = !key.isImmediate() && (remainingMillis < 0 || remainingMillis > MAX_PARKED_MILLIS);
         Poll poll = new Poll(delivery, key, mayWait, ticks);
@@ -150,7 +157,7 @@ final class Watchers {
         if (payload.equals(WatchKey.NO_QUERY)) {
             onLogPoll(poll);
         } else {
-            onQueryPoll(poll, payload, request);
+            onQueryPoll(poll, payload, admitted.query());
         }
     }
 
@@ -253,7 +260,7 @@ final class Watchers {
     private void evaluate(WatchedQuery query, Runnable answerUnparked) {
         long startNanos = mailbox.platform().nanoTime();
         dropReply(query);
-        query.evaluate(mailbox, evaluateQuery, changeCount);
+        query.evaluate(mailbox, this::runQuery, changeCount);
         replyMemory.add(query.replyBytes());
         queryPollCount -= unparkIf(query.polls, poll -> {
             boolean isAnswered = !poll.mayWait() || !query.isKnownTo(poll.key());
@@ -273,6 +280,26 @@ final class Watchers {
         long endNanos = mailbox.platform().nanoTime();
         allowance.spend(startNanos, endNanos, query.costNanos);
         query.costNanos = endNanos - startNanos;
+    }
+
+    /** Runs the handler of a query. A failure does not restart the entity, because a query changes nothing. */
+    private BehaviorOutput runQuery(Object request) {
+        if (typeContext.protocol().hasVoidReply(request.getClass())) {
+            return behavior.rejectQuery(request, "has no reply to it");
+        }
+        BehaviorOutput output = behavior.evaluateQuery(request);
+        if (!(output instanceof BehaviorOutput.Reply)) {
+            new Turn(instance, null).discardEffects();
+        }
+        if (output instanceof BehaviorOutput.Fail fail) {
+            mailbox.entities().counters().failures.increment();
+            LOG.warn(
+                    "{} failed to answer the watched query [{}]",
+                    mailbox.label(),
+                    WireNames.displayName(request.getClass()),
+                    fail.cause());
+        }
+        return output;
     }
 
     private void dropReply(WatchedQuery query) {
@@ -399,24 +426,18 @@ final class Watchers {
         return EntityGenerations.hasGenerationEnded(page.after(), page.gapEnd()) ? GapReason.ERASED : GapReason.DELETED;
     }
 
-    void onWriteStarted(List<Envelope> journalEntries) {
-        uncommittedEntries = journalEntries;
-    }
-
-    void onWriteCommitted() {
+    @Override
+    public void onCommitted(List<Envelope> journalEntries) {
         if (log != null) {
             long nowMillis = mailbox.platform().currentTimeMillis();
-            for (Envelope entry : uncommittedEntries) {
+            for (Envelope entry : journalEntries) {
                 log.append(entry instanceof StoredEvent stored ? stored.event() : null, nowMillis);
             }
         }
-        uncommittedEntries = List.of();
     }
 
-    /**
-     * Is called after the entity has handled an input or committed a write, either of which may have changed a reply.
-     */
-    void onChanged() {
+    @Override
+    public void onChanged() {
         if (log != null) {
             unparkIf(logPolls, this::tryAnswerFromLog);
             log.trim(mailbox.platform().currentTimeMillis());
@@ -437,22 +458,21 @@ final class Watchers {
         refreshDueNanos = nowNanos + restNanos;
         if (restNanos > 0) {
             isBehind = true;
-            mailbox.tellAfter(Duration.ofNanos(restNanos), new Refresh(this));
+            mailbox.tellAfter(Duration.ofNanos(restNanos), new Command(this, false));
         } else {
-            mailbox.tell(new Refresh(this));
+            mailbox.tell(new Command(this, false));
         }
     }
 
-    /** Performs a command. Returns false if nobody is watching anymore. */
-    boolean perform(Command command) {
+    private void perform(Command command) {
         if (!mailbox.entities().hasLease()) {
             returnParkedPolls("has no lease");
         }
-        if (command instanceof Refresh) {
+        if (!command.isTick()) {
             refresh();
-            return true;
+        } else if (!tick()) {
+            mailbox.removeFeature(this);
         }
-        return tick();
     }
 
     private void refresh() {
@@ -499,7 +519,7 @@ final class Watchers {
         wasPolled = false;
         wasLogPolled = false;
         if (isWatched) {
-            mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Tick(this)));
+            mailbox.platform().scheduleAsHeartbeat(() -> mailbox.tellAfter(TICK_INTERVAL, new Command(this, true)));
         }
         return isWatched;
     }
@@ -520,12 +540,20 @@ final class Watchers {
     }
 
     /** Makes the polling nodes try again, because the instance is stopping. */
-    void close() {
+    @Override
+    public boolean close() {
         returnParkedPolls("was stopped");
         queries.clear();
         pollMemory.resize(0);
         replyMemory.resize(0);
         dropLog();
+        return false;
+    }
+
+    /** The next poll would activate an evicted entity again at once, and evict another one. */
+    @Override
+    public boolean needs(Need need) {
+        return need == Need.RECENT_USE || need == Need.RESIDENCE;
     }
 
     private void returnParkedPolls(String reason) {

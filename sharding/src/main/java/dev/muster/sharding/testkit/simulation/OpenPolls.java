@@ -1,6 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
-import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.Watchers;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -43,7 +43,7 @@ final class OpenPolls {
                     && owner != null
                     && owner.isHealthy()
                     && owner.findActivation(source.type(), source.id())
-                            .filter(Activation::isWatched)
+                            .filter(activation -> activation.findFeature(Watchers.class) != null)
                             .isPresent();
         }
     }

@@ -6,6 +6,7 @@ import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.entity.Watchers;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
@@ -164,7 +165,7 @@ public final class SimulatedShard {
     }
 
     private boolean areAllWatched() {
-        return activations().stream().allMatch(Activation::isWatched);
+        return activations().stream().allMatch(activation -> activation.findFeature(Watchers.class) != null);
     }
 
     private long nanosUntilNextSweep() {

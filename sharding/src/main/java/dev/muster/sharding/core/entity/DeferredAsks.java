@@ -1,5 +1,8 @@
-package dev.muster.sharding.core.behavior;
+package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -15,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * Tracks the asks without a key whose replies one entity instance has deferred. Those that are still pending when the
  * instance stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
  */
-public final class DeferredReplies {
+final class DeferredAsks {
     private final EntityBehavior behavior;
     private final Set<DeferredRequest> pending = new LinkedHashSet<>();
-    private boolean hasReplied;
+    private int unsentCount;
 
-    public DeferredReplies(EntityBehavior behavior) {
+    DeferredAsks(EntityBehavior behavior) {
         this.behavior = behavior;
     }
 
     /** Defers the reply to a request by adding it to a queue. A one-way request needs no reply and is ignored. */
-    public void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType) {
+    void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType) {
         if (delivery.replyTo().isOneWay()) {
             return;
         }
@@ -38,24 +41,23 @@ public final class DeferredReplies {
      * Returns for a retry the requests that the last handler replied to, because its write was discarded. They have
      * already left their queue, so nothing else would ever reply to them.
      */
-    public void returnUnsentReplies() {
+    void returnUnsentReplies() {
         returnForRetry(pending.stream().filter(request -> request.hasReply).toList(), ReturnCause.WRITE_POSTPONED);
     }
 
-    /** Returns whether a request has got its reply since the last call. */
-    public boolean takeHasReplied() {
-        boolean result = hasReplied;
-        hasReplied = false;
-        return result;
+    /** Returns whether a handler has given a reply that is waiting for its commit. */
+    boolean hasUnsentReplies() {
+        return unsentCount > 0;
     }
 
     /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
-    public void close() {
+    void close() {
         returnForRetry(List.copyOf(pending), ReturnCause.STOPPED);
     }
 
     private void returnForRetry(List<DeferredRequest> requests, ReturnCause cause) {
         requests.forEach(pending::remove);
+        unsentCount = 0;
         for (DeferredRequest request : requests) {
             RequestDelivery delivery = request.delivery;
             delivery.replyTo().requestRetry(delivery, FailureCodec.returnText(delivery, cause));
@@ -109,10 +111,11 @@ public final class DeferredReplies {
         }
 
         private void complete(Consumer<RequestDelivery> sendReply) {
+            unsentCount += !hasReply && pending.contains(this) ? 1 : 0;
             hasReply = true;
-            hasReplied = true;
             Runnable sendAction = () -> {
                 if (pending.remove(this)) {
+                    unsentCount--;
                     sendReply.accept(delivery);
                 }
             };

@@ -3,43 +3,49 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.entity.RepairCommand.Action;
 import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@link RepairCommand}s. There is one for each entity type.
+ * Carries out a {@link RepairCommand}.
  *
  * <p>A discard stores the same entries as a rejected message or a fired reminder, so every release can read it. It
  * cannot recall a copy of the message that is in flight. The order of messages is still preserved, because the
  * receiver's inbox ignores that copy once it has handled a later message from the same sender.
  */
-final class RepairRunner {
+final class RepairTurn extends Turn {
     private static final String FORCE_HINT = "; pass --force to discard the message without running onRejected";
     private static final String MAY_BE_HANDLED =
             "; the receiver may already have handled it, or may still handle a copy that is in flight";
 
+    private final EntityInstance instance;
     private final EntityTypeContext typeContext;
+    private final MessageRelay relay;
+    private final RepairCommand command;
 
-    RepairRunner(EntityTypeContext typeContext) {
-        this.typeContext = typeContext;
+    RepairTurn(EntityInstance instance, RepairCommand command) {
+        super(instance, command);
+        this.instance = instance;
+        this.typeContext = instance.typeContext();
+        this.relay = (MessageRelay) instance.featureFor(StoredWork.DUE);
+        this.command = command;
     }
 
-    void run(EntityInstance instance, RepairCommand command) {
-        if (!command.tryClaim()) {
+    void handle() {
+        if (!instance.mailbox().hasLease()) {
+            onLeaseLost();
             return;
         }
-        if (!instance.hasLease()) {
-            command.refuse("its node has no lease; try again");
-            return;
-        }
-        MessageRelay relay = instance.getOrCreateRelay();
         OutgoingMessage message = FailedAttempts.findMessage(command.item(), relay.tracker());
         Reminder reminder = FailedAttempts.findReminder(command.item(), relay.tracker());
         if (message != null && command.action() == Action.RETRY) {
@@ -48,29 +54,26 @@ final class RepairRunner {
             relay.sendPending();
             command.onRetried(wasBackingOff ? "its backoff has ended" : "an attempt is already under way");
         } else if (message != null) {
-            discardMessage(instance, relay, command, message);
+            discardMessage(message);
         } else if (reminder != null && command.action() == Action.RETRY) {
             Objects.requireNonNull(relay.tracker().reminders()).postponeUntil(reminder, 0);
             instance.mailbox().requestWakeup();
             command.onRetried("its backoff has ended");
         } else if (reminder != null) {
-            discardReminder(instance, relay, command, reminder);
+            discardReminder(reminder);
         } else {
             command.refuse("it is no longer pending");
         }
     }
 
-    private void discardMessage(
-            EntityInstance instance, MessageRelay relay, RepairCommand command, OutgoingMessage message) {
+    private void discardMessage(OutgoingMessage message) {
         ProcessType process = typeContext.protocol().process();
         if (process != null) {
             command.refuse(process.discardRefusal());
             return;
         }
         // The answer may have arrived while the command was queued.
-        OverdueItem latest = instance.mailbox()
-                .shard()
-                .deliveryProgress()
+        OverdueItem latest = relay.progress()
                 .failedAttempts()
                 .find(relay.self().id(), command.item().key());
         List<BehaviorOutput> outputs = null;
@@ -81,9 +84,9 @@ final class RepairRunner {
             command.setPendingEffect("no handler ran" + MAY_BE_HANDLED);
         } else {
             try {
-                outputs = runRejectionHandler(instance, message);
+                outputs = runRejectionHandler(message);
             } catch (Throwable unreadable) { // A request's constructor and an upcast are user code.
-                instance.endObservation(Result.REFUSED, null);
+                endObservation(Result.REFUSED, null);
                 command.refuse("it cannot be decoded (" + FailedAttempts.describe(unreadable) + ")" + FORCE_HINT);
                 return;
             }
@@ -93,25 +96,24 @@ final class RepairRunner {
                     + MAY_BE_HANDLED);
         }
         relay.tracker().beginReply(message);
-        write(instance, command, outputs);
+        write(outputs);
     }
 
     /** Returns null if the entity has no handler for the rejection. */
-    private @Nullable List<BehaviorOutput> runRejectionHandler(EntityInstance instance, OutgoingMessage message) {
+    private @Nullable List<BehaviorOutput> runRejectionHandler(OutgoingMessage message) {
         EntityBehavior behavior = instance.behavior();
         if (!behavior.handlers().hasResponseHandlers()) {
             return null;
         }
         Object request = typeContext.outboxSender().decodeMessage(message);
-        return instance.observeHandler(
-                ReplyRunner.Answer.class,
+        return runHandler(
+                ReplyTurn.Answer.class,
                 message.trace(),
                 () -> behavior.receiveRejection(
                         message.tag(), request, null, RepairCommand.DISCARD_REASON, RequestOutcome.NOT_APPLIED));
     }
 
-    private void discardReminder(
-            EntityInstance instance, MessageRelay relay, RepairCommand command, Reminder reminder) {
+    private void discardReminder(Reminder reminder) {
         ProcessType process = typeContext.protocol().process();
         if (process != null && belongsTo(process, reminder)) {
             command.refuse(process.discardRefusal());
@@ -124,7 +126,7 @@ final class RepairRunner {
             command.setPendingEffect("this occurrence was skipped, and it fires again at its next scheduled time");
             relay.tracker().beginReminder(reminder);
         }
-        write(instance, command, null);
+        write(null);
     }
 
     private static boolean belongsTo(ProcessType process, Reminder reminder) {
@@ -134,13 +136,11 @@ final class RepairRunner {
                 : !deferred.message().tag().isEmpty();
     }
 
-    /** Starts the write. If that succeeds, the instance completes the command when the write ends. */
-    private static void write(
-            EntityInstance instance, RepairCommand command, @Nullable List<BehaviorOutput> handlerOutputs) {
+    /** Starts the write. If that succeeds, the command ends with the write. */
+    private void write(@Nullable List<BehaviorOutput> handlerOutputs) {
         String hint = handlerOutputs == null ? "" : FORCE_HINT;
         try {
-            instance.performInternalInput(
-                    command, handlerOutputs == null ? instance.behavior().storeDeliveryState() : handlerOutputs);
+            perform(handlerOutputs == null ? instance.behavior().storeDeliveryState() : handlerOutputs);
         } catch (EntityFailure failure) {
             Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
             command.refuse("the entity failed (" + FailedAttempts.describe(cause) + ")" + hint);
@@ -149,5 +149,38 @@ final class RepairRunner {
         if (!instance.mailbox().isWriting()) {
             command.refuse("the write has to wait until all members run the same release" + hint);
         }
+    }
+
+    @Override
+    protected boolean isStoredWork() {
+        return true;
+    }
+
+    @Override
+    protected void onCommitted(boolean isErasure) {
+        if (isErasure) {
+            relay.progress().remove(instance.mailbox().entityId());
+        }
+        command.onWriteCommitted();
+    }
+
+    @Override
+    protected void onWriteFailed(String description, Throwable cause) {
+        command.onWriteFailed(description);
+    }
+
+    @Override
+    protected void onLeaseLost() {
+        command.refuse("its node has no lease; try again");
+    }
+
+    /** Stores the rejection, whose handler then runs later. */
+    @Override
+    protected List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
+        relay.tracker()
+                .beginDeferredReply(new DeferredOutboxReply(
+                        Objects.requireNonNull(FailedAttempts.findMessage(command.item(), relay.tracker())),
+                        EncodedReply.failure(ReplyStatus.REJECTED, RepairCommand.DISCARD_REASON)));
+        return instance.behavior().storeDeliveryState();
     }
 }

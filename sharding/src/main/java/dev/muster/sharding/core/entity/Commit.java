@@ -1,0 +1,360 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.AcceptedWrite;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.delivery.ReplyRetention;
+import dev.muster.sharding.core.delivery.WakeupSchedule;
+import dev.muster.sharding.core.entity.EntityFeature.Need;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.storage.EntityStorage.EncodedWrite;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The turns of one entity that commit together, which is the only way to write or to erase. A turn that commits alone
+ * applies its state and computes its reply afterward.
+ *
+ * <p>With group commit, a group forms from the requests that have queued during the previous write, so no request waits
+ * for one. Each <em>member</em> is handled against the state that the one before it has left. Its write is encoded and
+ * applied at once, but its reply and side effects are held until the whole group has committed. A request that only
+ * reads becomes a member too, because its reply depends on the writes before it.
+ *
+ * <p>Anything unusual ends the group: a failure, an erasure, a deferred reply, or a write that is blocked or too large.
+ * That request becomes the group's <em>tail</em>. Its handler has run, but the result is performed only after the
+ * commit, in the same way as without a group. So each of those cases has one implementation, and fails alone.
+ *
+ * <p>A group is open only while the activation takes requests from its stash, and at most one write is in progress.
+ * Timers, polls, reminders and passivation therefore never see uncommitted state. Not thread safe.
+ */
+final class Commit {
+    private static final int MAX_MEMBERS = 256;
+    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_JOURNAL_ENTRIES = 1000;
+
+    /** Slow handlers must not delay the first member for long. */
+    private static final long MAX_OPEN_NANOS = Duration.ofMillis(10).toNanos();
+
+    private final EntityInstance instance;
+    private final EntityMailbox mailbox;
+    private final long openedNanos;
+    private final List<Member> members = new ArrayList<>(1);
+
+    /** A durable entity needs only its last write. Once started, this is the one combined write, or none to erase. */
+    private final List<EncodedWrite> writes = new ArrayList<>(1);
+
+    /** A copy of a member would get the stored reply at once, so it has to wait for the next group. */
+    private final Set<Object> keySources = new HashSet<>();
+
+    private State state;
+    private @Nullable Turn tail;
+    private long bytes;
+    private int journalEntries;
+    private long wakeupMillis = WakeupSchedule.NEVER;
+
+    private enum State {
+        OPEN,
+        FULL,
+        STARTED
+    }
+
+    /** A turn, and its result if its state has been applied before the commit. */
+    private record Member(Turn turn, @Nullable AcceptedWrite result, boolean isWrite) {}
+
+    private Commit(EntityInstance instance, State state, long openedNanos) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+        this.state = state;
+        this.openedNanos = openedNanos;
+    }
+
+    /** Returns the commit of a turn that writes alone or erases the entity. */
+    static Commit of(Turn turn) {
+        Commit alone = new Commit(turn.instance(), State.FULL, 0);
+        EncodedWrite write = turn.write();
+        if (write != null) {
+            alone.addWrite(turn, write);
+        }
+        alone.members.add(new Member(turn, null, true));
+        return alone;
+    }
+
+    static Commit openGroup(EntityInstance instance) {
+        return new Commit(instance, State.OPEN, instance.mailbox().platform().nanoTime());
+    }
+
+    /** Returns whether an input is an ask, a tell or a message from an outbox. */
+    static boolean canBeMember(@Nullable Object input) {
+        return input instanceof RequestDelivery delivery
+                && (delivery.key() == null
+                        || delivery.key() instanceof IdempotencyKey
+                        || delivery.key() instanceof OutboxMessageKey);
+    }
+
+    /** Returns whether a turn is {@code persist().thenRun(...)} without a key, which has nothing to store. */
+    static boolean isEmptyWrite(Turn turn) {
+        return turn.input() instanceof RequestDelivery delivery
+                && delivery.key() == null
+                && turn.instance().behavior().isEmptyWrite(turn.outputs());
+    }
+
+    /** Returns whether the next input may be handled before the group commits. */
+    boolean accepts(@Nullable Object input) {
+        if (state != State.OPEN
+                || !canBeMember(input)
+                || mailbox.platform().nanoTime() - openedNanos > MAX_OPEN_NANOS) {
+            return false;
+        }
+        KeyedRequestId id = input instanceof RequestDelivery delivery ? KeyedRequestId.of(delivery) : null;
+        return id == null || (keySources.size() < maxKeys() && !keySources.contains(id.source()));
+    }
+
+    /** If the outcome of the commit is lost, the retries of all members must still find their stored replies. */
+    private int maxKeys() {
+        ReplyRetention retention = mailbox.entities().typeContext().retention();
+        return (protocol().isDurable() ? retention.forDurableEntity() : retention).maxReplies() / 2;
+    }
+
+    /** Makes a turn a member or the tail of the group. Returns false if it has nothing to wait for. */
+    boolean tryJoin(RequestTurn turn) {
+        assert state == State.OPEN : state;
+        BehaviorOutput effect = Objects.requireNonNull(turn.effect());
+        boolean isWrite = effect.isWrite() && !isEmptyWrite(turn);
+        boolean isOrdinary =
+                (isWrite || effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject)
+                        && !mailbox.needs(Need.OWN_COMMIT);
+        if (members.isEmpty() && !(isWrite && isOrdinary)) {
+            return false;
+        }
+        if (isOrdinary && turn.encode() == null && hasRoomFor(turn.write())) {
+            addMember(turn);
+        } else {
+            tail = turn; // The behavior and the tracker keep what they have pending for it.
+            state = State.FULL;
+        }
+        return true;
+    }
+
+    private boolean hasRoomFor(@Nullable EncodedWrite write) {
+        return write == null
+                || (bytes + write.bytes() + deliveryBytes() <= MAX_BYTES
+                        && journalEntries + write.journalEntries().size() <= MAX_JOURNAL_ENTRIES);
+    }
+
+    private long deliveryBytes() {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        return tracker == null ? 0 : tracker.pendingChanges().estimatedBytes();
+    }
+
+    private void addMember(RequestTurn turn) {
+        EncodedWrite write = turn.write();
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        AcceptedWrite result;
+        if (write == null) {
+            result = new AcceptedWrite(
+                    turn.outputs(), List.of(), instance.behavior().state());
+        } else {
+            bytes += deliveryBytes() - (protocol().isDurable() ? write.bytes() : 0); // Only the last state counts.
+            addWrite(turn, write);
+            instance.storage().dropBackup();
+            applyDeliveryChanges();
+            result = turn.observation().runInScope(instance.behavior()::acceptWrite);
+        }
+        if (result.reply() instanceof BehaviorOutput.Reply reply
+                && !turn.replyTo().isOneWay()
+                && !protocol().hasImmutableReply(turn.requestType())) {
+            result = result.withReply(copyOf(reply, turn.requestType()));
+        }
+        turn.setOutputs(List.of());
+        members.add(new Member(turn, result, write != null));
+        KeyedRequestId id = KeyedRequestId.of(Objects.requireNonNull(turn.request()));
+        if (id != null) {
+            keySources.add(id.source());
+            Objects.requireNonNull(tracker).clearCurrentInput();
+        }
+        // The next handler must follow an action, which may use the entity's fields, and the restart after a failure.
+        boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
+                || !result.actions().isEmpty();
+        if (mustBeLast || mailbox.needs(Need.END_OF_GROUP) || members.size() >= MAX_MEMBERS || bytes >= MAX_BYTES) {
+            state = State.FULL;
+        }
+    }
+
+    /** The tracker must still hold the changes of the write as pending. */
+    private void addWrite(Turn turn, EncodedWrite write) {
+        turn.observation().recordWriteSize(write.bytes());
+        if (protocol().isDurable()) {
+            writes.clear();
+        }
+        writes.add(write);
+        bytes += write.bytes();
+        journalEntries += write.journalEntries().size();
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (tracker != null) {
+            wakeupMillis = Math.min(
+                    wakeupMillis,
+                    tracker.pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis()));
+        }
+    }
+
+    private void applyDeliveryChanges() {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (tracker != null) {
+            tracker.onWriteCommitted();
+        }
+    }
+
+    /** A mutable reply may be a part of the state, which later members change. */
+    private BehaviorOutput copyOf(BehaviorOutput.Reply reply, Class<?> requestType) {
+        try {
+            Cbor encoded = protocol().encodeReply(requestType, reply.value());
+            bytes += encoded.size();
+            return new BehaviorOutput.Reply(protocol().decodeReply(requestType, encoded));
+        } catch (RuntimeException | StackOverflowError unserializable) { // Sending it reports this to its caller.
+            state = State.FULL;
+            return reply;
+        }
+    }
+
+    /** Starts the write, once the wake-up schedule covers the work that it adds, or starts the erasure. */
+    void start() {
+        assert state != State.STARTED && hasMembers() && (!isErasure() || members.size() == 1) : state;
+        state = State.STARTED;
+        if (isErasure()) {
+            startErasure(members.get(0).turn());
+            return;
+        }
+        EncodedWrite write =
+                writes.size() == 1 ? writes.get(0) : instance.storage().combine(writes);
+        writes.clear();
+        writes.add(write);
+        long heldBytes = bytes + (tail == null ? 0 : requestBytesOf(tail));
+        for (Member member : members) {
+            heldBytes += requestBytesOf(member.turn());
+        }
+        mailbox.entities().counters().foregroundWork.increment();
+        mailbox.onWriteStarted(Math.max(write.bytes(), heldBytes));
+        if (wakeupMillis == WakeupSchedule.NEVER) {
+            write.startAction().run();
+        } else {
+            instance.wakeup().startWrite(wakeupMillis, write.startAction());
+        }
+        mailbox.lifecycle().onWriteStarted();
+    }
+
+    private static long requestBytesOf(Turn turn) {
+        return turn.input() instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0;
+    }
+
+    private void startErasure(Turn turn) {
+        boolean isRemembered = mailbox.shard().isRemembered();
+        if (isRemembered) {
+            mailbox.shard().tellOwner(new RememberedEntitiesActor.Mark(mailbox));
+        } else {
+            instance.storage().erase();
+        }
+        mailbox.lifecycle().onErasureStarted(isRemembered);
+        BehaviorOutput erase = Objects.requireNonNull(turn.effect());
+        instance.featureFor(erase).perform(erase, turn);
+    }
+
+    /** Passes each member to {@code release}, with the outputs that have waited for the commit. */
+    void complete(Consumer<Turn> release) {
+        assert state == State.STARTED : state;
+        List<Member> committed = List.copyOf(members);
+        members.clear(); // No later failure may return them to the stash.
+        if (!isErasure()) {
+            if (committed.get(0).result() == null) {
+                applyDeliveryChanges();
+            }
+            mailbox.forEachFeature(feature -> feature.onCommitted(writes.get(0).journalEntries()));
+        }
+        EntityBehavior behavior = instance.behavior();
+        for (Member member : committed) {
+            Turn turn = member.turn();
+            AcceptedWrite result = member.result();
+            turn.onStored(isErasure());
+            turn.setOutputs(turn.observation()
+                    .runInScope(() -> behavior.completeWrite(result == null ? behavior.acceptWrite() : result)));
+            release.accept(turn);
+        }
+    }
+
+    /**
+     * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order.
+     *
+     * @param mayBeStored whether the write has reached the store
+     * @return the other turns, which have to fail
+     */
+    List<Turn> abandon(boolean mayBeStored) {
+        if (mayBeStored && state == State.STARTED && isErasure()) {
+            mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
+        }
+        if (tail != null) {
+            putBack(tail);
+        }
+        List<Turn> failed = new ArrayList<>();
+        for (int index = members.size() - 1; index >= 0; index--) {
+            Member member = members.get(index);
+            if (member.result() == null || (mayBeStored && member.isWrite())) {
+                failed.add(0, member.turn());
+            } else {
+                putBack(member.turn());
+            }
+        }
+        return failed;
+    }
+
+    private void putBack(Turn turn) {
+        turn.endObservation(Result.REFUSED, null);
+        mailbox.getOrCreateQueue().stash().putBack(Objects.requireNonNull(turn.request()));
+    }
+
+    boolean isStarted() {
+        return state == State.STARTED;
+    }
+
+    boolean isErasure() {
+        return writes.isEmpty();
+    }
+
+    boolean hasMembers() {
+        return !members.isEmpty();
+    }
+
+    /** Returns whether no turn is waiting for this commit. */
+    boolean isEmpty() {
+        return members.isEmpty() && tail == null;
+    }
+
+    boolean isStoredWork() {
+        return members.stream().allMatch(member -> member.turn().isStoredWork());
+    }
+
+    /** Returns false if the tail may have changed a mutable state, which then differs from what was stored. */
+    boolean isStateCommitted() {
+        return tail == null || !(tail.isEncoded() || tail.effect() instanceof BehaviorOutput.Fail);
+    }
+
+    @Nullable
+    Turn tail() {
+        return tail;
+    }
+
+    private TypeProtocol protocol() {
+        return mailbox.entities().typeContext().protocol();
+    }
+}

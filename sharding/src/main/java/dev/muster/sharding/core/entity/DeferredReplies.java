@@ -1,0 +1,120 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.ParkedRequest;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the requests whose replies one entity instance has deferred: {@link DeferredAsks} without a key, and
+ * {@link ParkedRequests} with one. Not thread safe.
+ */
+public final class DeferredReplies implements EntityFeature {
+    public static final Type TYPE = new Type(
+            subject -> subject instanceof BehaviorOutput.DeferReply || subject instanceof RequestAdmission.Resumed,
+            DeferredReplies::new);
+
+    private final EntityMailbox mailbox;
+    private final DeferredAsks asks;
+    private final ParkedRequests parked;
+
+    /** These reject callers at their deadline. The entity's own timers are held while an erased entity is dormant. */
+    private final Map<DeferredReplyQueue, Cancellable> deadlineTimers = new LinkedHashMap<>();
+
+    private DeferredReplies(EntityInstance instance) {
+        this.mailbox = instance.mailbox();
+        this.asks = new DeferredAsks(instance.behavior());
+        this.parked = new ParkedRequests(mailbox, instance.behavior(), instance.typeContext());
+    }
+
+    @Override
+    public void perform(BehaviorOutput output, Turn turn) {
+        if (output instanceof BehaviorOutput.DeferReply deferral && turn instanceof RequestTurn request) {
+            RequestDelivery delivery = Objects.requireNonNull(request.request());
+            if (delivery.key() == null) {
+                asks.add(deferral.replies(), delivery, request.requestType());
+            } else {
+                parked.add(deferral.replies(), delivery, request.requestType());
+            }
+            rejectCallersAtDeadline(deferral.replies());
+        }
+    }
+
+    private void rejectCallersAtDeadline(DeferredReplyQueue queue) {
+        Duration delay = queue.rejectCallersAtDeadline();
+        if (delay == null) {
+            return;
+        }
+        FeatureInput check = instance -> {
+            if (deadlineTimers.containsKey(queue)) {
+                rejectCallersAtDeadline(queue);
+            }
+        };
+        Cancellable replaced = deadlineTimers.put(queue, mailbox.tellAfter(delay, check));
+        if (replaced != null) {
+            replaced.cancel();
+        }
+    }
+
+    @Override
+    public void receive(Object work) {
+        RequestAdmission.Resumed resumed = (RequestAdmission.Resumed) work;
+        parked.resume(resumed.reply(), resumed.delivery());
+    }
+
+    @Override
+    public @Nullable ParkedRequest findParked(KeyedRequestId id) {
+        return parked.find(id);
+    }
+
+    @Override
+    public void prepareWrite(Turn turn, DeliveryTracker tracker) {
+        if (turn.effect() instanceof BehaviorOutput.Erase) {
+            parked.requireErasable();
+        } else {
+            parked.addRepliesTo(turn, tracker);
+        }
+    }
+
+    @Override
+    public void onDiscarded(Turn turn) {
+        asks.returnUnsentReplies();
+        parked.onEffectsDiscarded(turn.input());
+    }
+
+    @Override
+    public void onErased() {
+        parked.onErased();
+    }
+
+    @Override
+    public boolean needs(Need need) {
+        return switch (need) {
+            case RECENT_USE -> false;
+            case RESIDENCE -> parked.isAwaited();
+            case HAND_OFF_DELAY -> parked.shouldAwaitPipe();
+            case WRITE -> parked.hasRepliesToStore();
+            case OWN_COMMIT -> parked.hasUnsentReplies();
+            // A value that other callers are about to get may be a part of a mutable state.
+            case END_OF_GROUP -> asks.hasUnsentReplies() || parked.hasUnsentReplies();
+        };
+    }
+
+    /** Returns all requests to their senders for a retry. */
+    @Override
+    public boolean close() {
+        deadlineTimers.values().forEach(Cancellable::cancel);
+        deadlineTimers.clear();
+        asks.close();
+        parked.close();
+        return false;
+    }
+}

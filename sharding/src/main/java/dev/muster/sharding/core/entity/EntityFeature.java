@@ -1,0 +1,94 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.keyed.ParkedRequest;
+import dev.muster.sharding.foundation.codec.Envelope;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A capability that plugs into an entity, such as its outbox or its timers. A feature is created when the first output
+ * or piece of work that its {@link Type} accepts appears, so an entity pays only for what it uses. The features of an
+ * entity are called in the order of their types, by the thread that runs the entity.
+ *
+ * <p>To run a handler, a feature sends its entity a {@link FeatureInput}, which starts a {@link Turn}.
+ */
+public interface EntityFeature {
+    /** Stands in for a feature that has not been created. */
+    EntityFeature NONE = new EntityFeature() {};
+
+    /**
+     * One kind of feature on one shard.
+     *
+     * @param accepts selects the arguments of {@link #perform} and {@link #receive} that are meant for this feature
+     * @param forget drops what the shard keeps for an entity that has no delivery state anymore
+     */
+    record Type(Predicate<Object> accepts, Function<EntityInstance, EntityFeature> factory, Consumer<String> forget) {
+        public Type(Predicate<Object> accepts, Function<EntityInstance, EntityFeature> factory) {
+            this(accepts, factory, entityId -> {});
+        }
+    }
+
+    /** What a feature may currently require of its entity. */
+    enum Need {
+        /** The entity must count as just used. Any thread may ask for this. */
+        RECENT_USE,
+        /** The entity must not be evicted. Any thread may ask for this. */
+        RESIDENCE,
+        /** A hand-off has to wait a little longer. */
+        HAND_OFF_DELAY,
+        /** The entity has to write its delivery state before its next input. */
+        WRITE,
+        /** The current turn cannot share its commit with others. */
+        OWN_COMMIT,
+        /** No further turn may join the current commit. */
+        END_OF_GROUP
+    }
+
+    /** Performs an output of a turn. */
+    default void perform(BehaviorOutput output, Turn turn) {}
+
+    /** Takes work that belongs to no turn, such as {@link StoredWork} or a poll. */
+    default void receive(Object work) {}
+
+    /** Returns the request from the same source as {@code id} whose reply this feature is holding back, if any. */
+    default @Nullable ParkedRequest findParked(KeyedRequestId id) {
+        return null;
+    }
+
+    /** Is called after the outputs of {@code onActivate} have been performed. */
+    default void onActivated(List<BehaviorOutput> outputs) {}
+
+    /**
+     * Is called last while a turn's write or erasure is encoded, if the entity has delivery state.
+     *
+     * @throws WriteBlockedException if the turn has to wait
+     */
+    default void prepareWrite(Turn turn, DeliveryTracker tracker) {}
+
+    /** Is called when the effects of a turn have been discarded, and the instance continues without them. */
+    default void onDiscarded(Turn turn) {}
+
+    /** Is called when a write has committed, before its replies and side effects are released. */
+    default void onCommitted(List<Envelope> journalEntries) {}
+
+    /** Is called after a turn or a commit has succeeded, either of which may have changed the entity. */
+    default void onChanged() {}
+
+    /** Is called when an erasure has committed and its reply has been released. */
+    default void onErased() {}
+
+    default boolean needs(Need need) {
+        return false;
+    }
+
+    /** Is called when the instance stops. Returns whether the feature goes on to serve the next instance. */
+    default boolean close() {
+        return false;
+    }
+}

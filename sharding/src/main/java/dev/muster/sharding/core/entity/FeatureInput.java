@@ -1,0 +1,21 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.lifecycle.Input;
+import java.time.Duration;
+
+/** A message for an {@link EntityFeature}. It waits in the entity's mailbox, in order with the requests. */
+public interface FeatureInput {
+    /** The delay before an input is tried again when its node has no lease. */
+    Duration NO_LEASE_DELAY = Duration.ofMillis(100);
+
+    /** Handles the input. The instance may be a later one than that which has caused it. */
+    void handle(EntityInstance instance);
+
+    /** Returns how the lifecycle treats the input. */
+    default Input kind() {
+        return Input.OwnWork.CONTINUATION;
+    }
+
+    /** Is called instead of {@link #handle} if the input is a {@link Input.Request} and the entity cannot start. */
+    default void refuse(String reason) {}
+}

@@ -1,0 +1,137 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeferredOutboxReply;
+import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.InboxNotice;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Handles the outcome of sending an outbox message: runs the entity's reply or rejection handler, if it has one. */
+final class ReplyTurn extends Turn {
+    private static final Logger LOG = OneLineLogger.of(MessageRelay.class);
+
+    private final MessageRelay relay;
+    private final Outbox outbox;
+    private final OutgoingMessage message;
+    private final SendOutcome outcome;
+
+    /** Stands for a reply in metrics and spans. Its simple name is the documented value of the {@code request} tag. */
+    interface Answer {}
+
+    ReplyTurn(
+            EntityInstance instance, MessageRelay relay, Outbox outbox, OutgoingMessage message, SendOutcome outcome) {
+        super(instance, outcome);
+        this.relay = relay;
+        this.outbox = outbox;
+        this.message = message;
+        this.outcome = outcome;
+    }
+
+    /** Requires a node lease. */
+    void handle() {
+        try {
+            applyOutcome();
+        } catch (EntityFailure failure) {
+            throw failure;
+        } catch (Throwable unreadable) { // Another release has stored the message, or its constructor has thrown.
+            endObservation(Result.REFUSED, null);
+            onFailed(unreadable);
+        }
+    }
+
+    private void applyOutcome() {
+        Throwable failure = outcome.failure();
+        InboxNotice notice = InboxNotice.of(failure);
+        EntityBehavior behavior = instance().behavior();
+        if (failure == null) {
+            if (!tryRunHandler(request -> behavior.receiveReply(message.tag(), request, outcome.reply()))) {
+                outbox.onReply(message);
+            }
+        } else if (failure instanceof RequestRejected rejected) {
+            String code = rejected.code().orElse(null);
+            String reason = String.valueOf(rejected.getMessage());
+            if (!tryRunHandler(
+                    request -> behavior.receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
+                LOG.warn(
+                        "{} has rejected the message [{}] from {}: [{}]; {}",
+                        message.to(),
+                        message.message().name(),
+                        relay.self(),
+                        reason,
+                        relay.isForwarder()
+                                ? "the consumer skips it and continues"
+                                : "register a handler with onRejected(...) to react to this");
+                outbox.onReply(message);
+            }
+        } else if (notice instanceof InboxNotice.Challenge challenge) {
+            outbox.onChallenge(message, challenge.token());
+        } else if (notice instanceof InboxNotice.AlreadyHandled) {
+            outbox.onReply(message);
+        } else {
+            onFailed(notice == null ? failure : Objects.requireNonNull(failure.getCause()));
+        }
+    }
+
+    /**
+     * Runs the reply or rejection handler, and returns false if there is none. The next message to the same receiver is
+     * sent only after the handler's write has committed.
+     */
+    private boolean tryRunHandler(Function<Object, @Nullable List<BehaviorOutput>> handler) {
+        if (!instance().behavior().handlers().hasResponseHandlers()) {
+            return false;
+        }
+        Object request = instance().typeContext().outboxSender().decodeMessage(message);
+        List<BehaviorOutput> outputs = runHandler(Answer.class, message.trace(), () -> handler.apply(request));
+        if (outputs == null) {
+            endObservation(Result.SUCCESS, null);
+            return false;
+        }
+        relay.tracker().beginReply(message);
+        perform(outputs);
+        return true;
+    }
+
+    @Override
+    protected boolean isStoredWork() {
+        return true;
+    }
+
+    @Override
+    protected void onFailed(Throwable cause) {
+        if (outbox.findInFlight(message.number()) != null) { // A reply function can fail after the commit.
+            relay.onDeliveryFailed(outbox, message, outcome, cause);
+        }
+    }
+
+    /** Handling a reply is what unblocks the entity, so the reply is stored, and its handler runs later. */
+    @Override
+    protected List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
+        EncodedReply answer = outcome.failure() instanceof RequestRejected rejected
+                ? FailureCodec.rejected(
+                        rejected.code().orElse(null),
+                        String.valueOf(rejected.getMessage()),
+                        rejected.outcome() == RequestOutcome.APPLIED)
+                : EncodedReply.success(instance().typeContext().outboxSender().encodeReply(message, outcome.reply()));
+        relay.tracker().beginDeferredReply(new DeferredOutboxReply(message, answer));
+        return instance().behavior().storeDeliveryState();
+    }
+
+    @Override
+    protected void retryLater(RuntimeException reason) {
+        instance().mailbox().tellAfter(retryDelayFor(reason), outcome);
+    }
+}

@@ -1,0 +1,156 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The turn of an ask, a tell or a message from another entity's outbox. */
+final class RequestTurn extends Turn {
+    private final RequestDelivery delivery;
+    private final Class<?> requestType;
+
+    RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
+        super(instance, delivery);
+        this.delivery = delivery;
+        this.requestType = requestType;
+    }
+
+    Class<?> requestType() {
+        return requestType;
+    }
+
+    /** Runs the handler of the decoded request, and performs its outputs. */
+    void handle(Object request) {
+        EntityMailbox mailbox = instance().mailbox();
+        ObservedActivity activity =
+                mailbox.entities().observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());
+        if (activity == null) {
+            perform(receive(request));
+            return;
+        }
+        if (delivery.request() instanceof EncodedValue encoded) {
+            activity.setSizeBytes(encoded.cbor().size());
+        }
+        observe(activity);
+        perform(observation().runInScope(() -> receive(request)));
+    }
+
+    private List<BehaviorOutput> receive(Object request) {
+        EntityBehavior behavior = instance().behavior();
+        if (delivery.key() == null) {
+            return instance().turns().isCollecting()
+                    ? behavior.receiveWithoutCommit(request)
+                    : behavior.receive(request);
+        }
+        instance().getOrCreateTracker().beginRequest(delivery.key(), request.getClass());
+        return delivery.isFromCaller() ? behavior.receiveIdempotent(request) : behavior.receiveMessage(request);
+    }
+
+    @Override
+    void answer(BehaviorOutput ending) {
+        EntityMailbox mailbox = instance().mailbox();
+        ReplyTo replyTo = delivery.replyTo();
+        if (ending instanceof BehaviorOutput.Reply reply) {
+            boolean isErasure = mailbox.isWriting(); // Any other write has ended before its reply.
+            if (delivery.key() != null && (isErasure || hasAttemptTimedOut())) {
+                share(mailbox.entities().typeContext().encodeReply(requestType, reply.value()));
+            }
+            if (!replyTo.isOneWay()) {
+                replyTo.reply(requestType, reply.value());
+            }
+        } else if (ending instanceof BehaviorOutput.Reject rejection) {
+            if (hasAttemptTimedOut()) {
+                share(rejection.toReply());
+            }
+            rejection.sendTo(replyTo);
+        } else if (ending instanceof BehaviorOutput.Fail fail) {
+            ReplyStatus status = fail.cause() instanceof UnserializableMessage
+                    ? ReplyStatus.UNSERIALIZABLE
+                    : ReplyStatus.ENTITY_FAILED;
+            String text = mailbox.label() + " failed: " + RequestRejector.describeFailure(fail.cause());
+            if (delivery.key() != null) {
+                share(EncodedReply.failure(status, text));
+            }
+            replyTo.fail(status, text);
+        }
+    }
+
+    /** A stored message is not affected, because its reply stays in the inbox until its sender has received it. */
+    private boolean hasAttemptTimedOut() {
+        return delivery.key() instanceof IdempotencyKey && !RecentOutcomes.isAwaited(delivery);
+    }
+
+    private void share(EncodedReply outcome) {
+        instance().mailbox().shareOutcome(delivery, requestType, outcome);
+    }
+
+    @Override
+    protected boolean isStoredWork() {
+        return !delivery.isFromCaller();
+    }
+
+    @Override
+    protected void onFailed(Throwable cause) {
+        if (delivery.key() instanceof OutboxMessageKey key) {
+            instance().mailbox().getOrCreateFailedMessages().add(key);
+        }
+    }
+
+    @Override
+    protected void onWriteFailed(String description, Throwable cause) {
+        delivery.replyTo()
+                .fail(
+                        ReplyStatus.WRITE_FAILED,
+                        instance().mailbox().label() + ": " + description + ": "
+                                + RequestRejector.describeFailure(cause));
+    }
+
+    @Override
+    protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
+        return blocked.isErasure()
+                        && isStoredWork()
+                        && instance().getOrCreateTracker().isInErasureCycle()
+                ? instance()
+                        .behavior()
+                        .rejectIdempotent(instance().mailbox().label()
+                                + " cannot be erased, because its own stored messages are waiting for this erasure")
+                : null;
+    }
+
+    @Override
+    protected void retryLater(RuntimeException reason) {
+        if (!(reason instanceof WriteBlockedException blocked)) {
+            RequestRejector.rejectUntilRolloutEnds(delivery, reason);
+            return;
+        }
+        String text = delivery.label() + " cannot do this yet: " + blocked.getMessage();
+        Outbox outbox = instance().getOrCreateTracker().outbox();
+        if (isFromCaller() && instance().behavior().environment().waitsForOutbox()) {
+            instance().mailbox().getOrCreateQueue().block(delivery, blocked);
+        } else if (isFromCaller()) {
+            delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+        } else if (blocked.isErasure() && outbox != null && outbox.unansweredCount() > 0 && !isFromSelf(outbox)) {
+            delivery.replyTo().replyEncoded(FailureCodec.erasureBlocked(text, outbox.erasureProbes()));
+        } else { // Its sender sends nothing else to this entity until then.
+            delivery.replyTo().requestRetry(delivery, text);
+        }
+    }
+
+    private boolean isFromSelf(Outbox outbox) {
+        return delivery.key() instanceof OutboxMessageKey key && key.origin().generation() == outbox.generationId();
+    }
+}

@@ -1,0 +1,189 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span, the
+ * handler's outputs and their encoded write. A subclass decides what happens to its kind of input when the turn fails
+ * or has to wait. Not thread safe.
+ */
+public class Turn {
+    /** The delay before an input is tried again when its result cannot be stored yet. A rollout takes minutes. */
+    private static final Duration ROLLOUT_DELAY = Duration.ofSeconds(5);
+
+    private static final Duration BLOCKED_DELAY = Duration.ofMillis(500);
+
+    private final EntityInstance instance;
+    private final @Nullable Object input;
+    private ActiveObservation observation = ActiveObservation.NONE;
+    private List<BehaviorOutput> outputs = List.of();
+    private EntityStorage.@Nullable EncodedWrite write;
+    private @Nullable Throwable encodingFailure;
+    private @Nullable Runnable whenStored;
+    private boolean isEnded;
+
+    /** Creates a turn. Its input is null if it only runs a callback or stores delivery state. */
+    public Turn(EntityInstance instance, @Nullable Object input) {
+        this.instance = instance;
+        this.input = input;
+    }
+
+    public final EntityInstance instance() {
+        return instance;
+    }
+
+    public final @Nullable Object input() {
+        return input;
+    }
+
+    /** Returns the input if it is a request. */
+    public final @Nullable RequestDelivery request() {
+        return input instanceof RequestDelivery delivery ? delivery : null;
+    }
+
+    /** Returns whether the input is an ask or a tell. */
+    public final boolean isFromCaller() {
+        return input instanceof RequestDelivery delivery && delivery.isFromCaller();
+    }
+
+    public final ReplyTo replyTo() {
+        return input instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
+    }
+
+    public final ActiveObservation observation() {
+        return observation;
+    }
+
+    /** Returns the last output, which is the handler's effect. */
+    public final @Nullable BehaviorOutput effect() {
+        return outputs.isEmpty() ? null : outputs.get(outputs.size() - 1);
+    }
+
+    /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */
+    public final <T> T runHandler(Class<?> request, String trace, Supplier<T> userCode) {
+        EntityMailbox mailbox = instance.mailbox();
+        observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
+        return observation.runInScope(userCode);
+    }
+
+    /**
+     * Performs the handler's outputs, now or with a commit.
+     *
+     * @throws EntityFailure if the entity has to restart
+     */
+    public final void perform(List<BehaviorOutput> handlerOutputs) {
+        setOutputs(handlerOutputs);
+        instance.turns().run(this);
+    }
+
+    /** Undoes the handler instead. */
+    public final void discardEffects() {
+        instance.turns().discardEffects(this);
+    }
+
+    /** Sets an action that runs when the write that is being prepared has committed. */
+    public final void whenStored(Runnable action) {
+        whenStored = action;
+    }
+
+    public final void endObservation(Result result, @Nullable Throwable cause) {
+        observation.end(result, cause);
+        observation = ActiveObservation.NONE;
+    }
+
+    /** Returns whether the input has a backoff of its own, so that its failure need not delay the entity's restart. */
+    protected boolean isStoredWork() {
+        return false;
+    }
+
+    /** Is called when the turn's write or erasure has committed, before its outputs are performed. */
+    protected void onCommitted(boolean isErasure) {}
+
+    /** Is called when the handler or the write has failed. */
+    protected void onFailed(Throwable cause) {}
+
+    /** Follows {@link #onFailed} if the store was the cause. */
+    protected void onWriteFailed(String description, Throwable cause) {}
+
+    /** Is called when the turn ends without any effect, because the node has lost its lease. */
+    protected void onLeaseLost() {}
+
+    /** Returns the outputs to perform instead of a blocked write if waiting would deadlock, and otherwise null. */
+    protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
+        return null;
+    }
+
+    /**
+     * Arranges another attempt for an input whose effects have been discarded.
+     *
+     * @param reason a {@link ReleaseMismatchException} or a {@link WriteBlockedException}
+     */
+    protected void retryLater(RuntimeException reason) {}
+
+    protected static Duration retryDelayFor(RuntimeException reason) {
+        return reason instanceof WriteBlockedException ? BLOCKED_DELAY : ROLLOUT_DELAY;
+    }
+
+    /** Passes a reply, a rejection or a failure to the sender. */
+    void answer(BehaviorOutput ending) {}
+
+    final void observe(@Nullable ObservedActivity activity) {
+        observation = ActiveObservation.of(activity);
+    }
+
+    final List<BehaviorOutput> outputs() {
+        return outputs;
+    }
+
+    final void setOutputs(List<BehaviorOutput> replacement) {
+        outputs = replacement;
+        write = null;
+        encodingFailure = null;
+    }
+
+    /** Encodes the write, if there is one and that has not been done. Returns what has prevented it, or null. */
+    final @Nullable Throwable encode() {
+        if (!isEncoded()) {
+            whenStored = null;
+            try {
+                write = WriteEncoder.encode(this);
+            } catch (Throwable thrown) { // Encoding runs user code.
+                encodingFailure = thrown;
+            }
+        }
+        return encodingFailure;
+    }
+
+    final boolean isEncoded() {
+        return write != null || encodingFailure != null;
+    }
+
+    final EntityStorage.@Nullable EncodedWrite write() {
+        return write;
+    }
+
+    final void onStored(boolean isErasure) {
+        onCommitted(isErasure);
+        if (whenStored != null) {
+            whenStored.run();
+        }
+        observation.onWriteCommitted();
+    }
+
+    /** Ends the turn. Returns false if it had ended before, as when a {@code thenRun} action fails after the reply. */
+    final boolean tryEnd() {
+        boolean wasOpen = !isEnded;
+        isEnded = true;
+        return wasOpen;
+    }
+}

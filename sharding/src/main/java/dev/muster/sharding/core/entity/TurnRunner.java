@@ -1,0 +1,328 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Performs the outputs of one instance's turns, and takes those that write through a {@link Commit}. A failure of user
+ * code is thrown as {@link EntityFailure}. Its turn has ended by then, so an input cannot fail the entity twice.
+ *
+ * <p>If the node's lease expires while a handler runs, the handler's outputs are discarded and the entity restarts,
+ * because it may already be active on another node. Only a write that the journal has committed is still acknowledged,
+ * because the journal fence proves that no other owner wrote before it.
+ *
+ * <p>Not thread safe: the instance owns it.
+ */
+final class TurnRunner {
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
+
+    private final EntityInstance instance;
+    private final EntityMailbox mailbox;
+
+    /** Null unless turns are being grouped, or a write or an erasure is in progress. */
+    private @Nullable Commit commit;
+
+    /** Null unless the instance has run {@code onActivate} while dormant, and has not been revived. */
+    private @Nullable HeldOutputs held;
+
+    /** Null until user code has failed. The instance handles no input after that. */
+    private @Nullable EntityFailure failure;
+
+    TurnRunner(EntityInstance instance) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+    }
+
+    /** Continues a turn whose handler has returned. */
+    void run(Turn turn) {
+        requireLease(turn);
+        if (held != null && held.tryHold(turn)) {
+            return;
+        }
+        if (!(commit != null && turn instanceof RequestTurn request && commit.tryJoin(request))) {
+            perform(turn);
+        }
+    }
+
+    /** Performs the outputs of {@code onActivate} or {@code onPassivate}, and returns what it has thrown, or null. */
+    @Nullable
+    Throwable runCallback(Turn turn, Supplier<List<BehaviorOutput>> callback) {
+        turn.setOutputs(turn.observation().runInScope(callback));
+        turn.outputs().forEach(output -> perform(turn, output));
+        turn.endObservation(Result.SUCCESS, null);
+        return failure == null ? null : failure.getCause();
+    }
+
+    private void requireLease(Turn turn) {
+        if (!mailbox.hasLease()) {
+            refuseWithoutLease(turn, "the handler's result was discarded");
+            throw new EntityFailure(
+                    mailbox, new IllegalStateException("its node lost its lease while a handler was running"), false);
+        }
+    }
+
+    private void refuseWithoutLease(Turn turn, String outcome) {
+        end(turn, Result.REFUSED, null);
+        turn.onLeaseLost();
+        mailbox.entities().rejector().rejectNoLease(turn.replyTo(), mailbox.label(), outcome);
+    }
+
+    /** Any write is encoded first, so that no output has been performed if encoding fails. */
+    private void perform(Turn turn) {
+        Throwable obstacle = turn.encode();
+        if (obstacle == null) {
+            performOutputs(turn);
+        } else if (obstacle instanceof ReleaseMismatchException || obstacle instanceof WriteBlockedException) {
+            postpone(turn, (RuntimeException) obstacle);
+        } else {
+            fail(
+                    turn,
+                    obstacle instanceof DeliveryTracker.WriteAbortedException aborted ? aborted.failure() : obstacle);
+        }
+        notifyOrThrow();
+    }
+
+    private void notifyOrThrow() {
+        if (failure != null) {
+            throw failure;
+        }
+        mailbox.forEachFeature(EntityFeature::onChanged);
+    }
+
+    private void performOutputs(Turn turn) {
+        List<BehaviorOutput> outputs = turn.outputs();
+        try {
+            for (int index = 0; index < outputs.size(); index++) {
+                perform(turn, outputs.get(index));
+            }
+        } catch (Throwable thrown) { // Starting a pipe runs user code.
+            fail(turn, thrown);
+        }
+    }
+
+    private void perform(Turn turn, BehaviorOutput output) {
+        if (output instanceof BehaviorOutput.Reply || output instanceof BehaviorOutput.Reject) {
+            end(turn, output instanceof BehaviorOutput.Reply ? Result.SUCCESS : Result.REJECTED, null);
+            turn.answer(output);
+        } else if (output instanceof BehaviorOutput.Send send) {
+            send.message().run();
+        } else if (output instanceof BehaviorOutput.Fail fail) {
+            fail(turn, fail.cause());
+        } else if (output.isWrite() || output instanceof BehaviorOutput.Erase) {
+            Commit alone = Commit.of(turn);
+            alone.start();
+            commit = alone;
+        } else if (held == null || !held.tryHoldTimer(output)) {
+            if (output instanceof BehaviorOutput.DeferReply) {
+                end(turn, Result.SUCCESS, null);
+            }
+            instance.featureFor(output).perform(output, turn);
+        }
+    }
+
+    /** Returns false if the turn had already ended. */
+    private boolean end(Turn turn, Result result, @Nullable Throwable cause) {
+        turn.endObservation(result, cause);
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (tracker != null && (commit == null || commit.tail() == null)) { // Otherwise its input is that of the tail.
+            tracker.clearCurrentInput();
+        }
+        return turn.tryEnd();
+    }
+
+    private void fail(Turn turn, Throwable cause) {
+        if (failure != null) { // Only the last failure is logged by the restart.
+            LOG.warn("{} failed", mailbox.label(), failure.getCause());
+        }
+        failure = new EntityFailure(mailbox, cause, turn.isStoredWork());
+        mailbox.entities().counters().failures.increment();
+        boolean wasOpen = end(turn, Result.FAILED, cause);
+        instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
+        if (wasOpen) {
+            turn.onFailed(cause);
+            turn.answer(new BehaviorOutput.Fail(cause));
+        }
+    }
+
+    /** Undoes a turn whose write has to wait for a rollout or for stored messages. */
+    private void postpone(Turn turn, RuntimeException reason) {
+        discardEffects(turn);
+        List<BehaviorOutput> instead =
+                reason instanceof WriteBlockedException blocked ? turn.avoidWaiting(blocked) : null;
+        if (instead != null) {
+            turn.setOutputs(instead);
+            perform(turn);
+            return;
+        }
+        end(turn, Result.REFUSED, null);
+        turn.retryLater(reason);
+        if (reason instanceof WriteBlockedException blocked) {
+            instance.submit(blocked.isErasure() ? StoredWork.AWAITED_BY_ERASURE : StoredWork.AWAITED);
+        }
+    }
+
+    void discardEffects(Turn turn) {
+        instance.behavior().discardPendingWrite();
+        mailbox.forEachFeature(feature -> feature.onDiscarded(turn));
+        try {
+            instance.storage().restoreCommittedState(instance);
+        } catch (Throwable thrown) { // Constructors and accessors are user code.
+            fail(turn, thrown);
+            notifyOrThrow();
+        }
+    }
+
+    /** Lets the next requests commit together, until {@link #commitGroup}. */
+    void openGroup() {
+        commit = Commit.openGroup(instance);
+    }
+
+    boolean canGroupTake(@Nullable Object input) {
+        return commit != null && commit.accepts(input);
+    }
+
+    /** Returns whether turns are waiting for their group to be complete. */
+    boolean isCollecting() {
+        return commit != null && !commit.isStarted() && !commit.isEmpty();
+    }
+
+    /** Starts the write of the open group, unless its first turn has started a commit of its own. */
+    void commitGroup() {
+        Commit group = Objects.requireNonNull(commit);
+        if (group.isEmpty()) {
+            commit = null;
+        } else if (group.isStarted()) {
+            return;
+        } else if (!group.hasMembers()) {
+            continueAfter(group);
+        } else if (!mailbox.hasLease()) {
+            throw onLeaseLostBeforeWrite();
+        } else {
+            try {
+                group.start();
+            } catch (Throwable thrown) {
+                throw onWriteFailed("the write could not be started", thrown);
+            }
+        }
+    }
+
+    /**
+     * Releases the replies and side effects of a write or an erasure that has committed.
+     *
+     * @param onSucceeded runs after each turn that has succeeded
+     */
+    void onCommitted(Runnable onSucceeded) {
+        Commit committed = Objects.requireNonNull(commit);
+        committed.complete(turn -> {
+            performOutputs(turn);
+            if (failure == null) {
+                onSucceeded.run();
+            }
+        });
+        if (committed.isErasure()) {
+            try {
+                notifyOrThrow();
+            } finally {
+                mailbox.forEachFeature(EntityFeature::onErased);
+            }
+            return;
+        }
+        notifyOrThrow();
+        if (instance.trackerIfPresent() != null && mailbox.hasLease()) {
+            instance.submit(StoredWork.COMMITTED);
+        }
+        if (committed.isStateCommitted()) {
+            instance.storage().afterCommit(instance);
+        }
+        continueAfter(committed);
+    }
+
+    private void continueAfter(Commit ended) {
+        commit = null;
+        Turn tail = ended.tail();
+        if (tail != null) {
+            requireLease(tail);
+            if (Commit.isEmptyWrite(tail)) {
+                tail.setOutputs(instance.behavior().onWriteCommitted());
+            }
+            perform(tail);
+        }
+    }
+
+    /** Fails the turns whose write may have reached the store, and returns the failure with which to restart. */
+    EntityFailure onWriteFailed(String description, Throwable cause) {
+        return abandonCommit(true, cause, turn -> {
+            mailbox.entities().counters().failedWrites.increment();
+            end(turn, Result.FAILED, cause);
+            turn.onFailed(cause);
+            turn.onWriteFailed(description, cause);
+        });
+    }
+
+    /** Gives up a write that has not reached the store, and returns the failure with which to restart. */
+    EntityFailure onLeaseLostBeforeWrite() {
+        return abandonCommit(
+                false,
+                new IllegalStateException("its node lost its lease before a write"),
+                turn -> refuseWithoutLease(turn, "the write was not started"));
+    }
+
+    private EntityFailure abandonCommit(boolean mayBeStored, Throwable cause, Consumer<Turn> fail) {
+        Commit abandoned = commit;
+        commit = null;
+        boolean isStoredWork = abandoned != null && abandoned.isStoredWork();
+        if (abandoned != null) {
+            abandoned.abandon(mayBeStored).forEach(fail);
+        }
+        return new EntityFailure(mailbox, cause, isStoredWork);
+    }
+
+    /** Makes a dormant instance hold its timers, and any turn that has to revive it, until {@link #releaseOutputs}. */
+    void holdOutputs() {
+        held = new HeldOutputs();
+    }
+
+    /** Returns whether a turn cannot be completed until the entity has been revived. */
+    boolean isAwaitingRevival() {
+        return held != null && held.reviving() != null;
+    }
+
+    void releaseOutputs() {
+        HeldOutputs released = Objects.requireNonNull(held);
+        held = null;
+        Turn reviving = released.reviving();
+        Turn turn = reviving == null ? new Turn(instance, null) : reviving;
+        released.timers().forEach(timer -> perform(turn, timer));
+        if (reviving != null) {
+            run(reviving);
+        }
+    }
+
+    /** Ends the turns that are still open, because the instance is stopping. */
+    void close() {
+        if (commit != null) {
+            commit.abandon(false).forEach(turn -> turn.endObservation(Result.FAILED, null));
+        }
+        Turn reviving = held == null ? null : held.reviving();
+        if (reviving != null) {
+            reviving.endObservation(Result.FAILED, null);
+            if (reviving.input() instanceof RequestDelivery delivery) {
+                mailbox.entities().rejector().rejectStopped(delivery);
+            } else {
+                mailbox.entities().counters().undeliveredRequests.increment();
+            }
+        }
+    }
+}
