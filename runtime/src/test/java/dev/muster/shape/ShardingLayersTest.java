@@ -42,6 +42,12 @@ class ShardingLayersTest {
             core.keyed:              foundation.* core.behavior core.delivery
             core.entity:             foundation.* core.behavior core.delivery core.journal core.keyed
             core.entity:             core.lifecycle core.storage
+            core.outbox:             foundation.* core.behavior core.delivery core.entity core.lifecycle
+            core.watch:              foundation.* core.behavior core.entity core.lifecycle core.storage
+            core.pipe:               foundation.* core.behavior core.entity core.keyed core.lifecycle
+            core.deferred:           foundation.* core.behavior core.delivery core.entity core.keyed core.pipe
+            core.shard:              foundation.* core.entity core.lifecycle
+            core.shard:              core.deferred core.outbox core.pipe core.watch
             limit:                   foundation.* core.behavior spi.WorkflowOrigin
             workflow.saga:           spi core.behavior
             workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga

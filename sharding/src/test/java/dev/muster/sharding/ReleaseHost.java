@@ -12,7 +12,7 @@ import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.storage.RebuildLimiter;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.MessageLimit;

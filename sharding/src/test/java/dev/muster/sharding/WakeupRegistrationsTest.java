@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.cluster.routing.ShardStorageActors;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
-import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.shard.ShardHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

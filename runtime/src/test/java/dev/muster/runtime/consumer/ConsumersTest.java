@@ -79,7 +79,7 @@ class ConsumersTest {
             }
         };
         appender.start();
-        Logger log = (Logger) LoggerFactory.getLogger("dev.muster.sharding.core.entity.MessageRelay");
+        Logger log = (Logger) LoggerFactory.getLogger("dev.muster.sharding.core.outbox.MessageRelay");
         log.setLevel(Level.WARN);
         log.addAppender(appender);
         try (Node node = start(bills())) {

@@ -1,7 +1,7 @@
 package dev.muster.runtime.generator;
 
 import dev.muster.sharding.core.entity.OverdueItem;
-import dev.muster.sharding.core.entity.RepairCommand;
+import dev.muster.sharding.core.outbox.RepairCommand;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;

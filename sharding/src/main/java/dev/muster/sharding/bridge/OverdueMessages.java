@@ -1,9 +1,9 @@
 package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.core.entity.OverdueItem;
-import dev.muster.sharding.core.entity.OverdueWork;
-import dev.muster.sharding.core.entity.RepairCommand.Action;
-import dev.muster.sharding.core.entity.RepairCommand.Status;
+import dev.muster.sharding.core.outbox.RepairCommand.Action;
+import dev.muster.sharding.core.outbox.RepairCommand.Status;
+import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;

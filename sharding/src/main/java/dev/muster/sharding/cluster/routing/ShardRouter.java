@@ -12,7 +12,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;

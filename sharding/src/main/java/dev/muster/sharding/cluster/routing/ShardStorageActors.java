@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.core.entity.RememberedEntitiesActor;
-import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.time.Duration;

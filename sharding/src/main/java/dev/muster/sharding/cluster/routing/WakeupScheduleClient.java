@@ -2,7 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
-import dev.muster.sharding.core.entity.ShardHost;
+import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Collections;

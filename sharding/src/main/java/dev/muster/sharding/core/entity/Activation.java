@@ -71,12 +71,12 @@ public final class Activation extends EntityMailbox {
      *
      * @param onClosed is called when an activation's mailbox has closed
      */
-    record Host(ShardContext shard, RequestAdmission admission, Consumer<Activation> onClosed) {}
+    public record Host(ShardContext shard, RequestAdmission admission, Consumer<Activation> onClosed) {}
 
     /** The message that fails the start of an instance whose node has no lease. */
     private record NoLease(EntityInstance instance) {}
 
-    Activation(Host host, String id) {
+    public Activation(Host host, String id) {
         super(host.shard(), id);
         this.host = host;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The timer and span of an entity instance's current request, including its write, or of its recovery. Not thread safe:
  * the instance owns it.
  */
-final class ActiveObservation {
+public final class ActiveObservation {
     /** The immutable no-op used when neither metrics nor tracing observe the work. */
     static final ActiveObservation NONE = new ActiveObservation(null);
 
@@ -21,12 +21,12 @@ final class ActiveObservation {
         this.activity = activity;
     }
 
-    static ActiveObservation of(@Nullable ObservedActivity activity) {
+    public static ActiveObservation of(@Nullable ObservedActivity activity) {
         return activity == null ? NONE : new ActiveObservation(activity);
     }
 
     /** Runs user code with the span as the current trace context. */
-    <T> T runInScope(Supplier<T> userCode) {
+    public <T> T runInScope(Supplier<T> userCode) {
         return activity == null ? userCode.get() : activity.runInSpan(userCode);
     }
 
@@ -54,7 +54,7 @@ final class ActiveObservation {
 
     /** Starts the span that covers the wait for a pipe. Returns null if it is not traced. */
     @Nullable
-    ObservedActivity beginPipe() {
+    public ObservedActivity beginPipe() {
         return activity == null ? null : activity.startPipe();
     }
 

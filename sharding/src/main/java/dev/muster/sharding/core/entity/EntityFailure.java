@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 /** Thrown when user code has failed, so that the activation restarts the entity from its stored state. */
-final class EntityFailure extends RuntimeException {
+public final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final boolean isStoredWork;

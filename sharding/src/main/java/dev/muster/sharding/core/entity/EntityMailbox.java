@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
  */
-abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
+public abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
     private static final EntityFeature[] NO_FEATURES = {};
 
     private final ShardContext shard;
@@ -69,11 +69,11 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
         return entities().hasLease();
     }
 
-    final ShardContext shard() {
+    public final ShardContext shard() {
         return shard;
     }
 
-    final Platform platform() {
+    public final Platform platform() {
         return entities().platform();
     }
 
@@ -89,12 +89,12 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
         return lifecycle.phase() == Phase.DORMANT;
     }
 
-    final boolean isWriting() {
+    public final boolean isWriting() {
         return lifecycle.isWriting();
     }
 
     /** Enqueues a request, whether or not there is room. Returns false if the mailbox is closed. Thread safe. */
-    final boolean deliver(RequestDelivery delivery) {
+    public final boolean deliver(RequestDelivery delivery) {
         countUse();
         if (delivery.key() != null) {
             shard.recentOutcomes().onArrival(delivery);
@@ -106,12 +106,12 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
      * Activates the entity if needed, then fires due reminders and resends its outbox. Returns false if the mailbox is
      * closed. Thread safe.
      */
-    final boolean requestWakeup() {
+    public final boolean requestWakeup() {
         return tell(Input.OwnWork.WAKEUP);
     }
 
     /** Enqueues a message after a delay. */
-    final Cancellable tellAfter(Duration delay, Object message) {
+    public final Cancellable tellAfter(Duration delay, Object message) {
         return entities().scheduleOnce(delay, () -> tell(message));
     }
 
@@ -121,7 +121,7 @@ abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Cli
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
-    final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
+    public final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
         RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply);
         tell(outcome);
         InputQueue queue = queueIfPresent();

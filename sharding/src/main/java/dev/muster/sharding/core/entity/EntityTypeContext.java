@@ -112,7 +112,7 @@ public record EntityTypeContext(
     }
 
     /** Encodes a reply, or returns the failure for its caller if that is impossible. */
-    EncodedReply encodeReply(Class<?> requestType, @Nullable Object value) {
+    public EncodedReply encodeReply(Class<?> requestType, @Nullable Object value) {
         try {
             Cbor encoded = protocol.encodeReply(requestType, value);
             messageLimit.requireFits("the reply to " + WireNames.displayName(requestType), encoded);

@@ -101,7 +101,7 @@ public final class LocalEntities {
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
-    EntityTypeContext typeContext() {
+    public EntityTypeContext typeContext() {
         return typeContext;
     }
 
@@ -117,12 +117,12 @@ public final class LocalEntities {
         return declaredQueries.contains(name) || (process != null && process.isQuery(name));
     }
 
-    Platform platform() {
+    public Platform platform() {
         return platform;
     }
 
     /** Returns whether the node has a lease, without which no entity may act. */
-    boolean hasLease() {
+    public boolean hasLease() {
         return hasLease.getAsBoolean();
     }
 
@@ -139,11 +139,11 @@ public final class LocalEntities {
         return lateAsks;
     }
 
-    MemoryBudget budget() {
+    public MemoryBudget budget() {
         return budget;
     }
 
-    ShardingStats counters() {
+    public ShardingStats counters() {
         return counters;
     }
 
@@ -156,7 +156,7 @@ public final class LocalEntities {
         return executor;
     }
 
-    Runnable startBlockingCall(String pool, Runnable call) {
+    public Runnable startBlockingCall(String pool, Runnable call) {
         return blockingCalls.start(pool, call);
     }
 
@@ -164,23 +164,23 @@ public final class LocalEntities {
         return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
     }
 
-    RestartTracker restartTracker() {
+    public RestartTracker restartTracker() {
         return restartTracker;
     }
 
     /** Returns the semaphore that limits concurrent wake-ups across this type's shards. */
-    Semaphore wakeupPermits() {
+    public Semaphore wakeupPermits() {
         return wakeupPermits;
     }
 
-    RequestRejector rejector() {
+    public RequestRejector rejector() {
         return rejector;
     }
 
     /**
      * Starts monitoring a shard whose entities are being passivated, to log a warning if they miss the stop deadline.
      */
-    void onShardStopping(Collection<? extends RunningEntity> remaining) {
+    public void onShardStopping(Collection<? extends RunningEntity> remaining) {
         stoppingShards.add(new StoppingShard(platform.nanoTime(), remaining));
     }
 
@@ -188,7 +188,7 @@ public final class LocalEntities {
      * Returns the capacity of one entity's queue. It is at least the number of messages that a node may buffer while it
      * locates a shard's owner.
      */
-    int maxQueuedRequests() {
+    public int maxQueuedRequests() {
         return maxQueuedRequests;
     }
 

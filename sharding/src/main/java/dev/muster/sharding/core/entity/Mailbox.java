@@ -100,7 +100,7 @@ class Mailbox {
     }
 
     /** Thread safe; a mailbox never opens again. */
-    final boolean isClosed() {
+    public final boolean isClosed() {
         return head == CLOSED;
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #admit} is thread safe, and reads the runner's fields without synchronization, because a stale value only
  * shifts the limit by a few requests. All other methods must be called by the thread that runs the mailbox.
  */
-abstract class MeteredMailbox extends MailboxRunner {
+public abstract class MeteredMailbox extends MailboxRunner {
     private static final int BLOCK_BITS = 12;
 
     /** An entity with nothing waiting accepts a request of this size in any case, so that a quiet one stays usable. */
@@ -30,7 +30,7 @@ abstract class MeteredMailbox extends MailboxRunner {
     private static final int SHORT_QUEUE_BYTES = 16 << 10;
 
     /** An activation, its instance and a recovery in progress. */
-    static final int ACTIVATION_BYTES = 2 << 10;
+    public static final int ACTIVATION_BYTES = 2 << 10;
 
     private final LocalEntities entities;
     private final short roundingOffset;
@@ -62,12 +62,12 @@ abstract class MeteredMailbox extends MailboxRunner {
         entities.budget().charge(MemoryUse.ACTIVATIONS, ACTIVATION_BYTES);
     }
 
-    final LocalEntities entities() {
+    public final LocalEntities entities() {
         return entities;
     }
 
     /** Restarts the idle timeout. Thread safe. */
-    final void markUsed() {
+    public final void markUsed() {
         lastUsedNanos = entities.coarseNanos();
     }
 
@@ -88,7 +88,7 @@ abstract class MeteredMailbox extends MailboxRunner {
     }
 
     /** Returns whether there is room and time for a request. Thread safe. */
-    final Admission admit(RequestDelivery delivery) {
+    public final Admission admit(RequestDelivery delivery) {
         // Kept short for the common case, so that it is inlined into the send path.
         boolean isQuiet = isIdle() && queue == null && delivery.payloadBytes() <= SMALL_REQUEST_BYTES / 2;
         return isQuiet && !entities.lateAsks().isOverloaded() ? Admission.ACCEPTED : admitBehindOthers(delivery);
@@ -138,7 +138,7 @@ abstract class MeteredMailbox extends MailboxRunner {
     }
 
     /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
-    final boolean isBelowLargestShare() {
+    public final boolean isBelowLargestShare() {
         MessageNode top = peek();
         InputQueue waiting = queue;
         long heldBytes =
@@ -147,7 +147,7 @@ abstract class MeteredMailbox extends MailboxRunner {
     }
 
     /** Thread safe; the result may be stale. */
-    final int waitingRequests() {
+    public final int waitingRequests() {
         MessageNode top = peek();
         InputQueue waiting = queue;
         return takenRequests

@@ -26,7 +26,7 @@ public record OverdueItem(
         int queuedBehind,
         boolean isAnswered,
         String lastFailure) {
-    static final String START_KEY = "start";
+    public static final String START_KEY = "start";
 
     public boolean isStart() {
         return receiver == null && reminderName == null;
@@ -40,7 +40,7 @@ public record OverdueItem(
         return isStart() ? START_KEY : keyOf(reminderName, number);
     }
 
-    static String keyOf(@Nullable String reminderName, long number) {
+    public static String keyOf(@Nullable String reminderName, long number) {
         return reminderName == null ? Long.toString(number) : reminderName + "@" + number;
     }
 
@@ -50,7 +50,7 @@ public record OverdueItem(
     }
 
     /** Returns a description for log messages. */
-    String label() {
+    public String label() {
         if (isStart()) {
             return "the start of " + entity;
         }

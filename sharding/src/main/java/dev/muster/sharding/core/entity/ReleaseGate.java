@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Delays a write whose outbox messages, reminders or stored replies another release could not read. Events and states
  * are checked when they are encoded.
  */
-final class ReleaseGate {
+public final class ReleaseGate {
     private ReleaseGate() {}
 
     /**
@@ -74,7 +74,7 @@ final class ReleaseGate {
     }
 
     /** Returns whether every release can read a deferred reply. */
-    static boolean isReadableReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
+    public static boolean isReadableReply(EntityTypeContext typeContext, Class<?> request, EncodedReply answer) {
         try {
             checkReply(typeContext, request, answer);
             return true;

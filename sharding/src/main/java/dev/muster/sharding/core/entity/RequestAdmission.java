@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers copies by the rules of {@link KeyedRequests}. There is one for each entity type; thread safe.
  */
-final class RequestAdmission {
+public final class RequestAdmission {
     private final EntityTypeContext typeContext;
     private final ShardingStats counters;
     private final RequestRejector rejector;
@@ -34,7 +34,7 @@ final class RequestAdmission {
     /** A copy of a request whose reply an earlier instance has given, but not stored. */
     public record Resumed(RequestDelivery delivery, UnstoredReplies.Entry reply) {}
 
-    RequestAdmission(LocalEntities entities) {
+    public RequestAdmission(LocalEntities entities) {
         this.typeContext = entities.typeContext();
         this.counters = entities.counters();
         this.rejector = entities.rejector();

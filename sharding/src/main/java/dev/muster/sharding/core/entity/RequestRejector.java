@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 /**
  * Fails and counts the requests that never reach an entity's handler. There is one for each entity type; thread safe.
  */
-final class RequestRejector {
+public final class RequestRejector {
     private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
 
     private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -118,7 +118,7 @@ final class RequestRejector {
      * Refuses a request on arrival, and returns the reason. The caller of a tell has to throw it. Completing an ask may
      * run user callbacks, so this must not be called inside the shard's gate.
      */
-    String refuse(RequestDelivery delivery, Admission admission, int waitingRequests) {
+    public String refuse(RequestDelivery delivery, Admission admission, int waitingRequests) {
         counters.overloads.increment();
         String message = delivery.label() + " " + describe(admission, waitingRequests);
         if (delivery.isFromCaller()) {
@@ -162,7 +162,7 @@ final class RequestRejector {
     }
 
     /** Formats an exception for the error text that the caller receives. */
-    static String describeFailure(Throwable cause) {
+    public static String describeFailure(Throwable cause) {
         if (cause instanceof UnserializableMessage) {
             return String.valueOf(cause.getMessage());
         }

@@ -19,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The turn of an ask, a tell or a message from another entity's outbox. */
-final class RequestTurn extends Turn {
+public final class RequestTurn extends Turn {
     private final RequestDelivery delivery;
     private final Class<?> requestType;
 
@@ -29,7 +29,7 @@ final class RequestTurn extends Turn {
         this.requestType = requestType;
     }
 
-    Class<?> requestType() {
+    public Class<?> requestType() {
         return requestType;
     }
 

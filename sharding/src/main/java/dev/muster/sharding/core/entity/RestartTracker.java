@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * outlive the failed instances. The map is bounded: when it is full, further entities restart without a backoff. Thread
  * safe.
  */
-final class RestartTracker {
+public final class RestartTracker {
     static final int MAX_TRACKED_ENTITIES = 100_000;
 
     private static final int MIN_FAILURES_BETWEEN_CLEANUPS = 1000;
@@ -43,7 +43,7 @@ final class RestartTracker {
     }
 
     /** Clears an entity's failures after it has handled an input successfully. */
-    void reset(String entityId) {
+    public void reset(String entityId) {
         streaks.remove(entityId);
     }
 

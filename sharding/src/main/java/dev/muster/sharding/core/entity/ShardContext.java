@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * What the entities of one shard share on its owner: whether it is stopping, its wake-up schedule, and the records that
  * have to outlive an activation. Thread safe.
  */
-final class ShardContext {
+public final class ShardContext {
     /** How long work that cannot be handed over may delay a hand-off. */
     public static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -33,7 +33,7 @@ final class ShardContext {
     private volatile boolean isStopped;
     private volatile @Nullable Predicate<RequestDelivery> handBack;
 
-    ShardContext(LocalEntities entities, ActorRef ownerActor, List<EntityFeature.Type> featureTypes) {
+    public ShardContext(LocalEntities entities, ActorRef ownerActor, List<EntityFeature.Type> featureTypes) {
         this.entities = entities;
         this.ownerActor = ownerActor;
         this.featureTypes = featureTypes;
@@ -43,7 +43,7 @@ final class ShardContext {
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
     }
 
-    LocalEntities entities() {
+    public LocalEntities entities() {
         return entities;
     }
 
@@ -56,28 +56,28 @@ final class ShardContext {
         featureTypes.forEach(type -> type.forget().accept(entityId));
     }
 
-    RecentOutcomes recentOutcomes() {
+    public RecentOutcomes recentOutcomes() {
         return recentOutcomes;
     }
 
-    UnstoredReplies unstoredReplies() {
+    public UnstoredReplies unstoredReplies() {
         return unstoredReplies;
     }
 
-    UnreadableEntities unreadableEntities() {
+    public UnreadableEntities unreadableEntities() {
         return unreadableEntities;
     }
 
-    boolean isRemembered() {
+    public boolean isRemembered() {
         return entities.typeContext().settings().remember() == Remember.ENTITIES;
     }
 
-    void markStopping(long nowNanos) {
+    public void markStopping(long nowNanos) {
         stoppingSinceNanos = nowNanos;
         isStopping = true;
     }
 
-    void setQuiescing(boolean isQuiescing) {
+    public void setQuiescing(boolean isQuiescing) {
         this.isQuiescing = isQuiescing;
     }
 
@@ -86,7 +86,7 @@ final class ShardContext {
         return isQuiescing || isStopping;
     }
 
-    void startHandBack(Predicate<RequestDelivery> tryHandBack) {
+    public void startHandBack(Predicate<RequestDelivery> tryHandBack) {
         handBack = tryHandBack;
     }
 
@@ -96,22 +96,22 @@ final class ShardContext {
         return handBack;
     }
 
-    void markStopped() {
+    public void markStopped() {
         isStopped = true;
     }
 
     /** Returns whether the shard is about to stop and its entities are being passivated. */
-    boolean isStopping() {
+    public boolean isStopping() {
         return isStopping;
     }
 
     /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
-    boolean isStopped() {
+    public boolean isStopped() {
         return isStopped;
     }
 
     /** Returns the time since {@link #markStopping}. */
-    long stoppingForNanos() {
+    public long stoppingForNanos() {
         return entities.platform().nanoTime() - stoppingSinceNanos;
     }
 

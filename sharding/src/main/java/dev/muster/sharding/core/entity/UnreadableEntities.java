@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * their overdue work nor that they are stuck, so each is an {@link OverdueItem} itself until it recovers. An entry is
  * changed only by the entity's activation, and can be read by any thread.
  */
-final class UnreadableEntities {
+public final class UnreadableEntities {
     private static final int MAX_ENTRIES = 100;
 
     private final EntityTypeContext typeContext;
@@ -47,11 +47,11 @@ final class UnreadableEntities {
     }
 
     @Nullable
-    OverdueItem find(String entityId) {
+    public OverdueItem find(String entityId) {
         return items.get(entityId);
     }
 
-    Stream<OverdueItem> stream() {
+    public Stream<OverdueItem> stream() {
         return items.values().stream();
     }
 }

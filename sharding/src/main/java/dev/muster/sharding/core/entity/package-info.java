@@ -1,6 +1,6 @@
 /**
- * Active entities: mailboxes, activation, failure handling, passivation, and the sending of outbox messages and firing
- * of reminders. Nothing here depends on other nodes.
+ * Active entities: mailboxes, activation, turns and commits, failure handling and passivation. Nothing here depends on
+ * other nodes, or on a particular {@link dev.muster.sharding.core.entity.EntityFeature}.
  *
  * <p>Passivation ages use counts as in G. Einziger, R. Friedman and B. Manes, "TinyLFU: A Highly Efficient Cache
  * Admission Policy", ACM Transactions on Storage 13(4), 2017.

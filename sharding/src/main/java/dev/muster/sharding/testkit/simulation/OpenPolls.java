@@ -1,6 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
-import dev.muster.sharding.core.entity.Watchers;
+import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;

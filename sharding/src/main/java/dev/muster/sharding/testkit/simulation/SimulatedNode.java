@@ -20,7 +20,7 @@ import dev.muster.sharding.core.delivery.ReplyRetentionReader;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.entity.OverdueWork;
+import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.core.storage.RebuildLimiter;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;

@@ -3,7 +3,7 @@ package dev.muster.sharding.core.entity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.ReplyStatus;
@@ -24,8 +24,8 @@ class StashTest {
 
     @Test
     void messages_are_polled_in_arrival_order() {
-        TimerFired tick = new TimerFired("tick", "now", null);
-        Piped pipe = new Piped(null, () -> "home", "", false);
+        Object tick = Input.OwnWork.CONTINUATION;
+        Object pipe = Input.OwnWork.PIPE_RESULT;
         room.offer(tick);
         room.offer(REQUEST);
         room.offer(pipe);
@@ -36,14 +36,14 @@ class StashTest {
 
     @Test
     void rejects_asks_beyond_the_limit_but_accepts_tells() {
-        room.offer(new TimerFired("tick", 1, null));
+        room.offer(Input.OwnWork.CONTINUATION);
         for (int i = 0; i < Stash.MAX_REQUESTS; i++) {
             assertThat(room.offer(ASKED)).isTrue();
         }
 
         assertThat(room.offer(ASKED)).isFalse();
         assertThat(room.offer(REQUEST)).isTrue();
-        assertThat(room.offer(new Piped(null, () -> 1, "", false))).isTrue();
+        assertThat(room.offer(Input.OwnWork.PIPE_RESULT)).isTrue();
         room.poll();
         room.poll();
         assertThat(room.offer(ASKED)).isFalse();
@@ -54,9 +54,9 @@ class StashTest {
 
     @Test
     void draining_returns_requests_and_discards_internal_messages() {
-        room.offer(new TimerFired("tick", 1, null));
+        room.offer(Input.OwnWork.CONTINUATION);
         room.offer(REQUEST);
-        room.offer(new Piped(null, () -> 1, "", false));
+        room.offer(Input.OwnWork.PIPE_RESULT);
         List<RequestDelivery> left = new ArrayList<>();
 
         room.drainRequests(left::add);

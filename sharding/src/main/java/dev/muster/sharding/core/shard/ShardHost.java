@@ -1,7 +1,18 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.shard;
 
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.core.deferred.DeferredReplies;
+import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.LocalEntities;
+import dev.muster.sharding.core.entity.MeteredMailbox;
+import dev.muster.sharding.core.entity.RequestAdmission;
+import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.lifecycle.Input.Control;
+import dev.muster.sharding.core.outbox.DeliveryProgress;
+import dev.muster.sharding.core.outbox.MessageRelay;
+import dev.muster.sharding.core.outbox.RepairCommand;
+import dev.muster.sharding.core.pipe.PipesAndTimers;
+import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestOutcome;
@@ -11,6 +11,11 @@ import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.RequestRejector;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;

@@ -1,7 +1,10 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.pipe;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.core.entity.ActiveObservation;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.foundation.observation.EntityMdc;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;

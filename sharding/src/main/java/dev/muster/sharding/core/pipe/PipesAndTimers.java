@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.pipe;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Cancel;
@@ -6,9 +6,14 @@ import dev.muster.sharding.core.behavior.BehaviorOutput.Erase;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Pipe;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Repeat;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Schedule;
-import dev.muster.sharding.core.entity.RunningTimers.TimerFired;
+import dev.muster.sharding.core.entity.EntityFeature;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;

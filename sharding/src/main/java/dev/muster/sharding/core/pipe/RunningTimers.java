@@ -1,5 +1,8 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.FeatureInput;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,7 +18,8 @@ final class RunningTimers {
      * The mailbox message of a timer, with a null period for a one-time timer. A periodic timer is rescheduled only
      * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
      */
-    record TimerFired(String key, Object request, @Nullable Duration period) implements FeatureInput {
+    public record TimerFired(
+            String key, Object request, @Nullable Duration period) implements FeatureInput {
         @Override
         public void handle(EntityInstance instance) {
             PipesAndTimers feature = instance.mailbox().findFeature(PipesAndTimers.class);

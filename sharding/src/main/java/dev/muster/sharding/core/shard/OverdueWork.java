@@ -1,5 +1,7 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.shard;
 
+import dev.muster.sharding.core.entity.OverdueItem;
+import dev.muster.sharding.core.outbox.RepairCommand;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;

@@ -1,6 +1,7 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.pipe;
 
 import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.core.entity.Turn;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.IdentityHashMap;

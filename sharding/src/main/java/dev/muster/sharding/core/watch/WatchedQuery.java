@@ -1,6 +1,9 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.watch;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;

@@ -1,6 +1,9 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.OverdueItem;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import java.time.Duration;
@@ -52,7 +55,7 @@ public final class RepairCommand implements FeatureInput {
     /** The outcome of a command, with a text for the operator. */
     public record Result(Status status, String message) {}
 
-    RepairCommand(OverdueItem item, Action action) {
+    public RepairCommand(OverdueItem item, Action action) {
         this.item = item;
         this.action = action;
     }
@@ -86,11 +89,11 @@ public final class RepairCommand implements FeatureInput {
         }
     }
 
-    OverdueItem item() {
+    public OverdueItem item() {
         return item;
     }
 
-    Action action() {
+    public Action action() {
         return action;
     }
 
@@ -102,7 +105,7 @@ public final class RepairCommand implements FeatureInput {
         pendingEffect = effect;
     }
 
-    void onRetried(String effect) {
+    public void onRetried(String effect) {
         LOG.info("An operator retried {}: {}", item.label(), effect);
         result.complete(new Result(Status.DONE, "retried " + item.label() + ": " + effect));
     }

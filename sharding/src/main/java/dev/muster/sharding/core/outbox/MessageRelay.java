@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestRejected;
@@ -10,6 +10,13 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.Inbox;
 import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.entity.EntityFeature;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.RequestRejector;
+import dev.muster.sharding.core.entity.StoredWork;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.InboxNotice;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.watch;
 
 import java.time.Duration;
 

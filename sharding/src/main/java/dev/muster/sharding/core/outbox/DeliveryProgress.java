@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.delivery.RetryState;
@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * long as the shard stays on this node. Only entities with pending work have an entry, and it is replaced when their
  * scheduled wake-up activates them. Thread safe.
  */
-final class DeliveryProgress {
+public final class DeliveryProgress {
     private final Map<String, UnansweredMessages> unanswered = new ConcurrentHashMap<>();
     private final Map<String, RetryState> retries = new ConcurrentHashMap<>();
     private final FailedAttempts failedAttempts = new FailedAttempts();
     private final LongAdder unansweredOnNode;
 
-    DeliveryProgress(LongAdder unansweredOnNode) {
+    public DeliveryProgress(LongAdder unansweredOnNode) {
         this.unansweredOnNode = unansweredOnNode;
     }
 
@@ -33,11 +33,11 @@ final class DeliveryProgress {
         }
     }
 
-    Collection<UnansweredMessages> unanswered() {
+    public Collection<UnansweredMessages> unanswered() {
         return unanswered.values();
     }
 
-    FailedAttempts failedAttempts() {
+    public FailedAttempts failedAttempts() {
         return failedAttempts;
     }
 
@@ -60,7 +60,7 @@ final class DeliveryProgress {
     }
 
     /** Removes all entities, because the shard has left this node. */
-    void clear() {
+    public void clear() {
         List.copyOf(unanswered.keySet()).forEach(this::remove);
     }
 }

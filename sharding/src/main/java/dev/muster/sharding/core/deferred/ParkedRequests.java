@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.deferred;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
@@ -8,12 +8,19 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.ReleaseGate;
+import dev.muster.sharding.core.entity.ShardContext;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.KeyedRequests;
 import dev.muster.sharding.core.keyed.KeyedRequests.Original;
 import dev.muster.sharding.core.keyed.ParkedRequest;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.keyed.UnstoredReplies;
+import dev.muster.sharding.core.pipe.PipesAndTimers;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
@@ -8,6 +8,8 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.entity.OverdueItem;
+import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Records the outbox messages and reminders of one shard whose last attempt was unsuccessful, whether or not their
  * entities are active. An entity's items are changed only by its activation, and can be read by any thread.
  */
-final class FailedAttempts {
+public final class FailedAttempts {
     /** Further items of an entity are recorded when they fail after an earlier one has been resolved. */
     private static final int MAX_ITEMS_PER_ENTITY = 100;
 
@@ -100,12 +102,12 @@ final class FailedAttempts {
     }
 
     @Nullable
-    OverdueItem find(String entityId, String key) {
+    public OverdueItem find(String entityId, String key) {
         Map<String, OverdueItem> items = itemsByEntity.get(entityId);
         return items == null ? null : items.get(key);
     }
 
-    Stream<OverdueItem> stream() {
+    public Stream<OverdueItem> stream() {
         return itemsByEntity.values().stream().flatMap(items -> items.values().stream());
     }
 

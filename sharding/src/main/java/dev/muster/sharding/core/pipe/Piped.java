@@ -1,5 +1,9 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.lifecycle.Input;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -8,7 +12,7 @@ import java.util.function.Supplier;
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
  * context. The simple name of this class is a documented metric and span label, so it must not change.
  */
-record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend)
+public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend)
         implements FeatureInput {
     @Override
     public Input kind() {

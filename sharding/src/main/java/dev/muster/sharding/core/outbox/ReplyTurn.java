@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestOutcome;
@@ -9,7 +9,10 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.Outbox;
-import dev.muster.sharding.core.entity.MessageRelay.SendOutcome;
+import dev.muster.sharding.core.entity.EntityFailure;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.Turn;
+import dev.muster.sharding.core.outbox.MessageRelay.SendOutcome;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;

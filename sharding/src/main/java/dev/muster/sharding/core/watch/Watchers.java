@@ -1,10 +1,18 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.watch;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.PipeCalls;
+import dev.muster.sharding.core.entity.EntityFeature;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.RequestAdmission;
+import dev.muster.sharding.core.entity.RequestRejector;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.EntityStorage;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.outbox;
 
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -7,7 +7,13 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.core.entity.RepairCommand.Action;
+import dev.muster.sharding.core.entity.EntityFailure;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.entity.OverdueItem;
+import dev.muster.sharding.core.entity.StoredWork;
+import dev.muster.sharding.core.entity.Turn;
+import dev.muster.sharding.core.outbox.RepairCommand.Action;
 import dev.muster.sharding.foundation.codec.ProcessType;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;

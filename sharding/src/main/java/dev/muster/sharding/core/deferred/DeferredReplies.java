@@ -1,8 +1,15 @@
-package dev.muster.sharding.core.entity;
+package dev.muster.sharding.core.deferred;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.entity.EntityFeature;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.EntityMailbox;
+import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.RequestAdmission;
+import dev.muster.sharding.core.entity.RequestTurn;
+import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.ParkedRequest;
 import dev.muster.sharding.foundation.request.RequestDelivery;
