@@ -483,6 +483,7 @@
               dev.muster.runtime.console,
               dev.muster.runtime.durable,
               dev.muster.runtime.element,
+              dev.muster.runtime.feature,
               dev.muster.runtime.join,
               dev.muster.runtime.kit,
               dev.muster.runtime.log,

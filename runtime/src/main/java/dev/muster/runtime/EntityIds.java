@@ -1,7 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.node.NodeComponents;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
@@ -40,7 +40,7 @@ import java.util.stream.StreamSupport;
  * class is immutable and holds no resources.
  */
 public final class EntityIds implements Iterable<String> {
-    private final NodeComponents node;
+    private final NodeServices node;
     private final String typeName;
     private final StoreReader.IdSource source;
     private final Optional<String> cursor;
@@ -60,14 +60,14 @@ public final class EntityIds implements Iterable<String> {
         }
     }
 
-    private EntityIds(NodeComponents node, String typeName, StoreReader.IdSource source, Optional<String> cursor) {
+    private EntityIds(NodeServices node, String typeName, StoreReader.IdSource source, Optional<String> cursor) {
         this.node = node;
         this.typeName = typeName;
         this.source = source;
         this.cursor = cursor;
     }
 
-    static EntityIds of(NodeComponents node, Class<?> type) {
+    static EntityIds of(NodeServices node, Class<?> type) {
         String name = node.sharding().storedName(type);
         return new EntityIds(
                 node,

@@ -17,17 +17,21 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.Slices;
 import dev.muster.runtime.api.Api;
+import dev.muster.runtime.api.ApiFeature;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.consumer.ConsumerDefinition;
+import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.consumer.EntityErasure;
 import dev.muster.runtime.consumer.EventConsumer;
 import dev.muster.runtime.consumer.Sender;
 import dev.muster.runtime.consumer.Sql;
 import dev.muster.runtime.coordination.Cells;
 import dev.muster.runtime.coordination.Coordination;
+import dev.muster.runtime.coordination.CoordinationFeature;
 import dev.muster.runtime.coordination.Leadership;
 import dev.muster.runtime.coordination.Locks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.node.BuilderAccess;
@@ -37,6 +41,8 @@ import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.startup.NodeStartup;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.timeline.Timeline;
+import dev.muster.runtime.view.ViewDeclarations;
+import dev.muster.runtime.view.ViewFeature;
 import dev.muster.runtime.web.Pages;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.Entity;
@@ -60,6 +66,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,6 +79,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A running member of a Muster cluster, and the entry point to its entities, replicated data, locks and membership. A
@@ -91,9 +99,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class Node implements AutoCloseable {
     private final NodeComponents components;
+    private final NodeServices services;
 
     private Node(NodeComponents components) {
         this.components = components;
+        this.services = components.services();
     }
 
     /**
@@ -115,7 +125,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered, or the id is empty, too long or not valid Unicode
      */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return components.sharding().entity(type, id);
+        return services.sharding().entity(type, id);
     }
 
     /**
@@ -126,7 +136,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered, or the id is invalid
      */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return components.sharding().where(type, id);
+        return services.sharding().where(type, id);
     }
 
     /**
@@ -136,7 +146,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered
      */
     public List<HotEntity> hot(Class<?> type) {
-        return components.sharding().hot(type);
+        return services.sharding().hot(type);
     }
 
     /**
@@ -146,7 +156,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered
      */
     public List<UnansweredMessages> unanswered(Class<?> type) {
-        return components.sharding().unanswered(type);
+        return services.sharding().unanswered(type);
     }
 
     /**
@@ -156,7 +166,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered
      */
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
-        return components.sharding().stuck(type);
+        return services.sharding().stuck(type);
     }
 
     /**
@@ -166,7 +176,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered
      */
     public List<ShardView> shards(Class<?> type) {
-        return components.sharding().shards(type);
+        return services.sharding().shards(type);
     }
 
     /**
@@ -177,7 +187,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node or stores nothing
      */
     public EntityIds ids(Class<?> type) {
-        return EntityIds.of(components, type);
+        return EntityIds.of(services, type);
     }
 
     /**
@@ -188,11 +198,11 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if this node has no store, because it {@linkplain Builder#calls only calls}
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> EntityEvents<V> eventsOf(Class<E> type) {
-        NodeStore.requireStore(components.system());
+        NodeStore.requireStore(services.system());
         return new EntityEvents<>(
-                EventLog.of(components.system()),
-                () -> NodeStore.open(components.system()).openReader(),
-                components.sharding(),
+                EventLog.of(services.system()),
+                () -> NodeStore.open(services.system()).openReader(),
+                services.sharding(),
                 type,
                 Slices.ALL);
     }
@@ -204,7 +214,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node, or the id is invalid
      */
     public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
-        return components.sharding().eventsOf(type, id);
+        return services.sharding().eventsOf(type, id);
     }
 
     /**
@@ -227,7 +237,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if this node has no consumer with that name
      */
     public EventConsumer consumer(String name) {
-        return components.consumers().getConsumer(this, name);
+        return components.feature(Consumers.class).getConsumer(name);
     }
 
     /**
@@ -236,7 +246,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the node was started without that view
      */
     public <R> ViewQuery<R> view(View<R> view) {
-        return components.views().query(view.definition());
+        return components.feature(ViewFeature.class).views().query(view.definition());
     }
 
     /**
@@ -273,13 +283,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Coordination coordination() {
-        Coordination coordination = components.coordination();
-        if (coordination == null) {
-            throw new IllegalStateException(
-                    "locks, leaders and cells need a store that all nodes share: start each node with coordination(),"
-                            + " and with the same data(...), postgresql(...) or cassandra(...)");
-        }
-        return coordination;
+        return components.feature(CoordinationFeature.class).coordination();
     }
 
     /**
@@ -287,17 +291,17 @@ public final class Node implements AutoCloseable {
      * update reaches the other members asynchronously.
      */
     public Counters counters() {
-        return components.crdts().counters();
+        return services.crdts().counters();
     }
 
     /** Returns the replicated sets, which any member can change without coordination. */
     public Sets sets() {
-        return components.crdts().sets();
+        return services.crdts().sets();
     }
 
     /** Returns the replicated registers, each of which holds a value that any member can overwrite. */
     public Registers registers() {
-        return components.crdts().registers();
+        return services.crdts().registers();
     }
 
     /**
@@ -311,7 +315,7 @@ public final class Node implements AutoCloseable {
      * @throws IllegalStateException if the level is {@code STORED} and this node has no durable keys
      */
     public CompletionStage<Void> flush(Level level, Duration timeout) {
-        return components.crdts().flush(level, timeout);
+        return services.crdts().flush(level, timeout);
     }
 
     /**
@@ -325,22 +329,22 @@ public final class Node implements AutoCloseable {
      *     timeout, or immediately if the missing data is lost
      */
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
-        return components.crdts().catchUp(token, timeout);
+        return services.crdts().catchUp(token, timeout);
     }
 
     /** Returns the replicated Boolean flags. */
     public Flags flags() {
-        return components.crdts().flags();
+        return services.crdts().flags();
     }
 
     /** Returns the replicated maps, whose values are replicated counters, sets, registers, flags or nested maps. */
     public Maps maps() {
-        return components.crdts().maps();
+        return services.crdts().maps();
     }
 
     /** Returns the replicated counters that never fall below zero. */
     public BoundedCounters boundedCounters() {
-        return components.crdts().boundedCounters();
+        return services.crdts().boundedCounters();
     }
 
     /**
@@ -351,7 +355,7 @@ public final class Node implements AutoCloseable {
      * @param limit the size of the page, 1 to 10,000. A shorter page is the last
      */
     public List<String> keys(KeyKind kind, String prefix, String after, int limit) {
-        return components.crdts().keys(kind, prefix, after, limit);
+        return services.crdts().keys(kind, prefix, after, limit);
     }
 
     /**
@@ -362,17 +366,17 @@ public final class Node implements AutoCloseable {
      * @throws IllegalArgumentException if the name is empty, too long, not valid Unicode, or contains U+0000
      */
     public Presence presence(String topic) {
-        return components.crdts().presence(topic);
+        return services.crdts().presence(topic);
     }
 
     /** Returns this node's view of the cluster: its members, their health, and membership events. */
     public Membership membership() {
-        return components.membership();
+        return services.membership();
     }
 
     /** Returns a snapshot of this node's own membership record, with its address, status and roles. */
     public Member self() {
-        return components.membership().self();
+        return services.membership().self();
     }
 
     /**
@@ -380,17 +384,17 @@ public final class Node implements AutoCloseable {
      * application may record its own events in it.
      */
     public Timeline timeline() {
-        return components.recorder().timeline();
+        return services.timeline();
     }
 
     /** Returns the checks that decide the response of {@code /ready}. The application may add its own. */
     public Readiness readiness() {
-        return components.readiness();
+        return services.readiness();
     }
 
     /** Returns the effective settings of this node, merged from all sources at startup. */
     public NodeSettings settings() {
-        return components.settings();
+        return services.settings();
     }
 
     /**
@@ -398,7 +402,7 @@ public final class Node implements AutoCloseable {
      * call {@link #close}.
      */
     public ActorSystem<?> system() {
-        return components.system();
+        return services.system();
     }
 
     /**
@@ -418,7 +422,7 @@ public final class Node implements AutoCloseable {
      * leaves the cluster.
      */
     public Pages pages() {
-        return components.pages().getOrCreateEmbeddedPages(this);
+        return components.pages().getOrCreateEmbeddedPages();
     }
 
     /**
@@ -426,7 +430,7 @@ public final class Node implements AutoCloseable {
      * node was built without {@link Builder#api(Consumer)}.
      */
     public Optional<ApiHandler> apiHandler() {
-        return components.api().handler();
+        return components.feature(ApiFeature.class).handler();
     }
 
     /**
@@ -437,7 +441,7 @@ public final class Node implements AutoCloseable {
      *     nor {@code muster.api.port} enabled it
      */
     public URI apiAddress() {
-        return components.api().address();
+        return components.feature(ApiFeature.class).address();
     }
 
     /** Returns the current values of the node's metrics, the same ones that {@code /metrics} exposes. */
@@ -483,8 +487,8 @@ public final class Node implements AutoCloseable {
         components.shutdown().close();
     }
 
-    Sharding sharding() {
-        return components.sharding();
+    NodeComponents components() {
+        return components;
     }
 
     /**
@@ -506,21 +510,40 @@ public final class Node implements AutoCloseable {
      * <p>A builder is not thread safe.
      */
     public static final class Builder {
-        private final List<String> expiringKeys = new ArrayList<>();
-
         static {
-            BuilderAccess.install(Builder::declarations, (builder, changed) -> builder.declarations = changed);
+            BuilderAccess.install(
+                    Builder::declarations,
+                    builder -> builder.views = new ViewDeclarations(builder.views.definitions(), null));
         }
 
-        private NodeDeclarations declarations;
+        private final Map<String, Object> values = new LinkedHashMap<>();
+        private final List<String> expiringKeys = new ArrayList<>();
+        private final List<EntityType<?>> hostedTypes = new ArrayList<>();
+        private final List<EntityType<?>> callOnlyTypes = new ArrayList<>();
+        private final List<ConsumerDefinition<?>> consumers = new ArrayList<>();
+        private final List<Consumer<Api>> apis = new ArrayList<>();
+        private ViewDeclarations views = ViewDeclarations.NONE;
+        private BiConsumer<Node, Routes> applicationRoutes = (node, routes) -> {};
+        private @Nullable TlsSettings tls;
+        private @Nullable DataSource storeSource;
+        private boolean hasCoordination;
 
         private Builder(String clusterName) {
-            declarations =
-                    NodeDeclarations.empty().withSettings(Collections.singletonMap("muster.cluster-name", clusterName));
+            values.put("muster.cluster-name", clusterName);
         }
 
         NodeDeclarations declarations() {
-            return declarations;
+            return new NodeDeclarations(
+                    values,
+                    tls,
+                    storeSource,
+                    hostedTypes,
+                    callOnlyTypes,
+                    consumers,
+                    hasCoordination,
+                    applicationRoutes,
+                    apis,
+                    views);
         }
 
         /**
@@ -642,7 +665,7 @@ public final class Node implements AutoCloseable {
          */
         public Builder postgresql(String url) {
             Objects.requireNonNull(url, "url");
-            declarations = declarations.withDataSource(null);
+            storeSource = null;
             return set("muster.store", "postgresql").set("muster.persistence.postgresql.url", url);
         }
 
@@ -672,7 +695,7 @@ public final class Node implements AutoCloseable {
          * @param dataSource supplies connections of the official PostgreSQL driver to the primary server
          */
         public Builder postgresql(DataSource dataSource) {
-            declarations = declarations.withDataSource(Objects.requireNonNull(dataSource, "dataSource"));
+            storeSource = Objects.requireNonNull(dataSource, "dataSource");
             return set("muster.store", "postgresql");
         }
 
@@ -733,7 +756,7 @@ public final class Node implements AutoCloseable {
          * @param declarations exposes requests and sets the access rules; called on the starting thread
          */
         public Builder api(Consumer<Api> declarations) {
-            this.declarations = this.declarations.withApi(Objects.requireNonNull(declarations, "declarations"));
+            apis.add(Objects.requireNonNull(declarations, "declarations"));
             return this;
         }
 
@@ -771,7 +794,7 @@ public final class Node implements AutoCloseable {
          *     called again with a new node.
          */
         public Builder web(int port, BiConsumer<Node, Routes> routes) {
-            declarations = declarations.withRoutes(routes);
+            applicationRoutes = routes;
             return web(port);
         }
 
@@ -781,7 +804,7 @@ public final class Node implements AutoCloseable {
          * {@code muster.tls}.
          */
         public Builder tls(TlsSettings settings) {
-            declarations = declarations.withTls(settings);
+            tls = settings;
             return this;
         }
 
@@ -821,8 +844,7 @@ public final class Node implements AutoCloseable {
          * @param settings the settings of this type, such as its passivation time and ask timeout
          */
         public <E extends Entity<E>> Builder entity(Class<E> type, Supplier<E> factory, EntitySettings settings) {
-            declarations = declarations.withEntityType(new EntityType<>(type, factory, settings));
-            return this;
+            return addType(new EntityType<>(type, factory, settings), hostedTypes, callOnlyTypes);
         }
 
         /**
@@ -854,7 +876,16 @@ public final class Node implements AutoCloseable {
          * @throws IllegalArgumentException if the type is also registered with {@link #entity}
          */
         public <E extends Entity<E>> Builder calls(Class<E> type, Supplier<E> factory, EntitySettings settings) {
-            declarations = declarations.withCallOnlyType(new EntityType<>(type, factory, settings));
+            return addType(new EntityType<>(type, factory, settings), callOnlyTypes, hostedTypes);
+        }
+
+        private Builder addType(EntityType<?> added, List<EntityType<?>> to, List<EntityType<?>> others) {
+            if (others.stream().anyMatch(other -> other.type() == added.type())) {
+                throw new IllegalArgumentException(
+                        added.type().getSimpleName()
+                                + " is registered with both entity(...) and calls(...); keep entity(...) to host and call it, or calls(...) only to call it");
+            }
+            to.add(added);
             return this;
         }
 
@@ -955,7 +986,10 @@ public final class Node implements AutoCloseable {
         }
 
         private Builder addConsumer(ConsumerDefinition<?> consumer) {
-            declarations = declarations.withConsumer(consumer);
+            if (consumers.stream().anyMatch(other -> other.name().equals(consumer.name()))) {
+                throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
+            }
+            consumers.add(consumer);
             return this;
         }
 
@@ -967,7 +1001,7 @@ public final class Node implements AutoCloseable {
          * @throws IllegalArgumentException if another view has the same name
          */
         public Builder view(View<?> view) {
-            declarations = declarations.withViews(declarations.views().with(view.definition()));
+            views = views.with(view.definition());
             return this;
         }
 
@@ -976,8 +1010,7 @@ public final class Node implements AutoCloseable {
          * same one. The other stores keep the rows themselves.
          */
         public Builder viewDatabase(DataSource dataSource) {
-            declarations = declarations.withViews(
-                    declarations.views().withDatabase(Objects.requireNonNull(dataSource, "dataSource")));
+            views = views.withDatabase(Objects.requireNonNull(dataSource, "dataSource"));
             return this;
         }
 
@@ -987,7 +1020,7 @@ public final class Node implements AutoCloseable {
          * that share that store.
          */
         public Builder coordination() {
-            declarations = declarations.withCoordination();
+            hasCoordination = true;
             return this;
         }
 
@@ -997,8 +1030,9 @@ public final class Node implements AutoCloseable {
          * Off by default.
          */
         public Builder topics() {
-            declarations = declarations.withTopics();
-            return this;
+            return hostedTypes.stream().anyMatch(type -> type.type() == TopicEntity.class)
+                    ? this
+                    : entity(TopicEntity.class, TopicEntity::new);
         }
 
         /**
@@ -1042,7 +1076,7 @@ public final class Node implements AutoCloseable {
          * @param settings values by full key; each is a string, number, Boolean or duration, or a list of them
          */
         public Builder settings(Map<String, ?> settings) {
-            declarations = declarations.withSettings(settings);
+            values.putAll(settings);
             return this;
         }
 
@@ -1062,7 +1096,7 @@ public final class Node implements AutoCloseable {
          * @throws StartFailure if the node cannot start; everything that was opened has been closed again
          */
         public Node start() {
-            return NodeStartup.start(declarations, Node::new);
+            return NodeStartup.start(declarations(), Node::new);
         }
 
         /**
@@ -1082,7 +1116,7 @@ public final class Node implements AutoCloseable {
          * @return the running node
          */
         public Node startOrExit() {
-            return NodeStartup.startOrExit(declarations, Node::new);
+            return NodeStartup.startOrExit(declarations(), Node::new);
         }
 
         private Builder set(String key, Object value) {

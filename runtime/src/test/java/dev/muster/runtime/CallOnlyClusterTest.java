@@ -214,7 +214,7 @@ class CallOnlyClusterTest {
         assertThat(caller.where(Tally.class, "t").toCompletableFuture().join())
                 .contains(host.self().node());
         awaitTrue(() -> caller.readiness().faults().isEmpty());
-        assertThat(caller.sharding().localShards()).isEmpty();
+        assertThat(NodeAccess.sharding(caller).localShards()).isEmpty();
         assertThat(isRolloutInProgress(host)).isFalse();
         assertThat(get(caller, "/muster/shards"))
                 .contains(host.self().node().address())
@@ -335,8 +335,8 @@ class CallOnlyClusterTest {
         tallies.entity(Order.class, "late").await(new Order.Place(2));
 
         awaitTrue(() -> orders.entity(Tally.class, "sales").await(new Tally.Get()) == 3);
-        assertThat(orders.sharding().localShards()).containsOnlyKeys("Order");
-        assertThat(tallies.sharding().localShards()).containsOnlyKeys("Tally");
+        assertThat(NodeAccess.sharding(orders).localShards()).containsOnlyKeys("Order");
+        assertThat(NodeAccess.sharding(tallies).localShards()).containsOnlyKeys("Tally");
         assertThat(isRolloutInProgress(orders)).isFalse();
         assertThat(isRolloutInProgress(tallies)).isFalse();
     }
@@ -371,7 +371,7 @@ class CallOnlyClusterTest {
         Node caller = start(named().calls(Daemon.class, Daemon::new, PATIENT));
         Node host = start(joining(caller).data(data).entity(Daemon.class, Daemon::new, remembering));
 
-        awaitTrue(() -> host.sharding().counters().entities() == 1);
+        awaitTrue(() -> NodeAccess.sharding(host).counters().entities() == 1);
         assertThat(caller.entity(Daemon.class, "other").await(new Daemon.Ping()))
                 .isEqualTo("other");
         assertThat(callerData).isEmptyDirectory();
@@ -470,7 +470,7 @@ class CallOnlyClusterTest {
     }
 
     private static int shardCount(Node node, String type) {
-        return node.sharding().localShards().get(type);
+        return NodeAccess.sharding(node).localShards().get(type);
     }
 
     private static boolean isRolloutInProgress(Node node) {

@@ -82,7 +82,7 @@ class HostWithoutStoreTest {
         youngerRoute = Relay.between(0, server.port());
         older = node(url, olderRoute).start();
         younger = node(url, youngerRoute).seeds(older.self().node().address()).start();
-        await().atMost(PATIENCE).until(() -> younger.sharding().isReady());
+        await().atMost(PATIENCE).until(() -> NodeAccess.sharding(younger).isReady());
     }
 
     @AfterEach
@@ -107,7 +107,7 @@ class HostWithoutStoreTest {
 
         await().atMost(PATIENCE).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
             ONE_ID_PER_SHARD.forEach(id -> younger.entity(Alarm.class, id).tell(new Alarm.Arm("late", 3600)));
-            assertThat(older.sharding().localShards())
+            assertThat(NodeAccess.sharding(older).localShards())
                     .allSatisfy((type, count) -> assertThat(count).isZero());
         });
         await().atMost(PATIENCE).until(() -> consumedRings.containsAll(ONE_ID_PER_SHARD));
@@ -153,7 +153,7 @@ class HostWithoutStoreTest {
         await().atMost(PATIENCE)
                 .ignoreExceptions()
                 .until(() -> countRings().size() == SHARDS
-                        && older.sharding().localShards().get("Alarm") == SHARDS / 2);
+                        && NodeAccess.sharding(older).localShards().get("Alarm") == SHARDS / 2);
     }
 
     private List<Integer> countRings() {

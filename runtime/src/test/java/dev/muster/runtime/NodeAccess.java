@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import dev.muster.runtime.node.NodeComponents;
 import dev.muster.sharding.Sharding;
 
 /** Gives tests in other packages access to the internals of a node. */
@@ -7,6 +8,10 @@ public final class NodeAccess {
     private NodeAccess() {}
 
     public static Sharding sharding(Node node) {
-        return node.sharding();
+        return node.components().services().sharding();
+    }
+
+    public static NodeComponents components(Node node) {
+        return node.components();
     }
 }

@@ -73,7 +73,8 @@ class ShardBalancingTest {
                 IntStream.range(0, 100).mapToObj(number -> "tenant-" + number).toList();
         await().atMost(PATIENCE).until(() -> {
             ping(tenants);
-            return nodes.stream().allMatch(node -> node.sharding().localShards().get("Tenant") == 8);
+            return nodes.stream()
+                    .allMatch(node -> NodeAccess.sharding(node).localShards().get("Tenant") == 8);
         });
         List<String> local =
                 tenants.stream().filter(tenant -> isOn(first, tenant)).toList();
@@ -92,8 +93,9 @@ class ShardBalancingTest {
         });
 
         assertThat(isOn(first, hot)).isTrue();
-        assertThat(first.sharding().hot(Tenant.class).get(0).id()).isEqualTo(hot);
-        await().atMost(PATIENCE).until(() -> first.sharding().localShards().get("Tenant") == 8);
+        assertThat(NodeAccess.sharding(first).hot(Tenant.class).get(0).id()).isEqualTo(hot);
+        await().atMost(PATIENCE)
+                .until(() -> NodeAccess.sharding(first).localShards().get("Tenant") == 8);
         assertThat(movesBy("load")).isGreaterThanOrEqualTo(2);
     }
 

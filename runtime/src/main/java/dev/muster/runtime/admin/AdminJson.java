@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.membership.wire.Unicode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -13,6 +14,7 @@ import java.io.UncheckedIOException;
  */
 public final class AdminJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final int MAX_REASON_LENGTH = 500;
 
     private AdminJson() {}
 
@@ -41,11 +43,16 @@ public final class AdminJson {
         }
     }
 
-    static ObjectNode toTree(Record value) {
+    public static ObjectNode toTree(Record value) {
         return MAPPER.valueToTree(value);
     }
 
-    static ObjectNode newObject() {
+    public static ObjectNode newObject() {
         return MAPPER.createObjectNode();
+    }
+
+    /** Truncates the reason for a failure, so that many rows fit into one reply. */
+    public static String abbreviateReason(String reason) {
+        return Unicode.abbreviate(reason, MAX_REASON_LENGTH);
     }
 }

@@ -1,7 +1,8 @@
 package dev.muster.runtime.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.Handler;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
@@ -10,40 +11,31 @@ import java.util.Map;
 
 /** Gives the console the responses of read-only admin routes. They contain user data. Calls block. */
 public final class AdminReports {
-    private static final WebRequest UNFILTERED = new WebRequest("GET", "/", Map.of(), Map.of(), "");
+    public static final WebRequest UNFILTERED = new WebRequest("GET", "/", Map.of(), Map.of(), "");
 
     private final ClusterEndpoints cluster;
-    private final ConsumerEndpoints consumers;
+
     private final MessageEndpoints messages;
     private final WorkflowEndpoints workflows;
-    private final ViewEndpoints views;
+
     private final AdminRoutes routes;
     private final MemberQueryClient queryClient;
 
     /** Creates the reports. The node need not have joined yet. */
-    public AdminReports(Node node, List<EntityType<?>> types) {
-        this.cluster = new ClusterEndpoints(node, types);
-        this.consumers = new ConsumerEndpoints(node);
-        this.messages = new MessageEndpoints(node, types);
-        this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node));
-        this.views = new ViewEndpoints(node);
-        this.routes = new AdminRoutes(node, types);
+    public AdminReports(NodeServices node, NodeHooks hooks) {
+        List<EntityType<?>> types = node.types();
+        this.cluster = new ClusterEndpoints(node);
+
+        this.messages = new MessageEndpoints(node.system(), types);
+        this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node.system()));
+
+        this.routes = new AdminRoutes(node, hooks);
         this.queryClient = new MemberQueryClient(node.system());
     }
 
     /** Returns the response of {@code /muster/workflows/stuck}. */
     public JsonNode queryStuckWorkflows() {
         return AdminJson.toTree(cluster.queryStuckWorkflows(UNFILTERED));
-    }
-
-    /** Returns the response of {@code /muster/consumers}. */
-    public JsonNode queryConsumers() {
-        return AdminJson.toTree(consumers.listConsumers(UNFILTERED));
-    }
-
-    /** Returns the response of {@code /muster/views}. */
-    public JsonNode queryViews() {
-        return AdminJson.toTree(views.listViews());
     }
 
     /** Returns the response of {@code /muster/messages}. */

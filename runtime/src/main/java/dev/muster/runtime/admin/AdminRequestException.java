@@ -4,10 +4,10 @@ package dev.muster.runtime.admin;
  * Rejects an admin request that is well-formed but cannot be fulfilled. It carries the HTTP status and a message for
  * the operator.
  */
-final class AdminRequestException extends RuntimeException {
+public final class AdminRequestException extends RuntimeException {
     private final int status;
 
-    AdminRequestException(int status, String message) {
+    public AdminRequestException(int status, String message) {
         super(message);
         this.status = status;
     }

@@ -1,14 +1,12 @@
 package dev.muster.runtime.admin;
 
-import dev.muster.membership.NodeLease;
-import dev.muster.runtime.Node;
-import dev.muster.runtime.view.NodeViews;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.Handler;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.Sharding;
 import java.util.List;
 import java.util.function.Function;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -19,43 +17,43 @@ import org.apache.pekko.actor.ExtendedActorSystem;
  */
 public final class AdminRoutes {
 
-    private final Node node;
+    private final NodeServices node;
+    private final NodeHooks hooks;
     private final List<EntityType<?>> types;
 
     /** Creates the routes. The node need not have joined yet. */
-    public AdminRoutes(Node node, List<EntityType<?>> types) {
+    public AdminRoutes(NodeServices node, NodeHooks hooks) {
         this.node = node;
-        this.types = types;
+        this.hooks = hooks;
+        this.types = node.types();
     }
 
     /**
      * Starts the actor that replies to admin queries from other members. Call this once before the node joins, whether
      * or not it has a web server.
      */
-    public static void startQueryActor(
-            Node node, Sharding sharding, NodeLease lease, NodeViews views, List<EntityType<?>> types, String version) {
-        MemberQueryHandler queryHandler = new MemberQueryHandler(node, sharding, lease, views, types, version);
+    public void startQueryActor(Runnable closeNode, String version) {
+        MemberQueryHandler queryHandler = new MemberQueryHandler(node, hooks, closeNode, version);
         ExtendedActorSystem system = (ExtendedActorSystem) node.system().classicSystem();
         system.systemActorOf(AdminActor.props(queryHandler::handle), AdminActor.NAME);
         system.registerOnTermination((Runnable) node.membership().onDecision(queryHandler::recordDecision)::close);
     }
 
     public void addTo(Routes routes) {
-        ClusterEndpoints cluster = new ClusterEndpoints(node, types);
-        AdminStoreReads reads = new AdminStoreReads(node);
-        EntityEndpoints entities = new EntityEndpoints(node, types, reads);
-        MessageEndpoints messages = new MessageEndpoints(node, types);
-        ErasureEndpoints erasures = new ErasureEndpoints(node);
+        ClusterEndpoints cluster = new ClusterEndpoints(node);
+        AdminStoreReads reads = new AdminStoreReads(node.system());
+        EntityEndpoints entities = new EntityEndpoints(node.system(), types, reads);
+        MessageEndpoints messages = new MessageEndpoints(node.system(), types);
+        ErasureEndpoints erasures = new ErasureEndpoints(node.system());
         JournalEndpoints journal = new JournalEndpoints(node);
         routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))
-                .get("/muster/status", jsonHandler(request -> cluster.queryStatus()))
+                .get("/muster/status", jsonHandler(request -> cluster.queryStatus(hooks)))
                 .get("/muster/shards", jsonHandler(cluster::queryShards))
                 .get("/muster/decisions", jsonHandler(request -> cluster.queryDecisions()))
                 .get("/muster/journal", jsonHandler(request -> journal.readSize()));
         routes.withToken()
                 .get("/muster/where", jsonHandler(cluster::locateEntity))
                 .get("/muster/hot", jsonHandler(cluster::queryHotEntities))
-                .get("/muster/locks", jsonHandler(request -> cluster.queryLocks()))
                 .get("/muster/workflows/stuck", jsonHandler(cluster::queryStuckWorkflows))
                 .get("/muster/entity", jsonHandler(entities::inspectEntity))
                 .get("/muster/ids", jsonHandler(entities::listIds))
@@ -69,8 +67,8 @@ public final class AdminRoutes {
                 .post("/muster/log", jsonHandler(cluster::setLogLevel))
                 .post("/muster/drain", jsonHandler(cluster::drainMember))
                 .post("/muster/journal/backup", jsonHandler(request -> journal.createBackup()));
-        addConsumerRoutes(routes);
-        addViewRoutes(routes);
+        hooks.adminReads().forEach((path, endpoint) -> routes.withToken().get(path, jsonHandler(endpoint)));
+        hooks.adminCommands().forEach((path, endpoint) -> routes.withToken().post(path, jsonHandler(endpoint)));
         addWorkflowRoutes(routes, reads);
     }
 
@@ -85,24 +83,6 @@ public final class AdminRoutes {
                 .post("/muster/workflows/skip-action", jsonHandler(workflows::skipAction))
                 .post("/muster/workflows/skip-compensation", jsonHandler(workflows::skipCompensation))
                 .post("/muster/workflows/undo", jsonHandler(workflows::undo));
-    }
-
-    private void addConsumerRoutes(Routes routes) {
-        ConsumerEndpoints consumers = new ConsumerEndpoints(node);
-        routes.withToken()
-                .get("/muster/consumers", jsonHandler(consumers::listConsumers))
-                .post("/muster/consumers/pause", jsonHandler(consumers::pause))
-                .post("/muster/consumers/resume", jsonHandler(consumers::resume))
-                .post("/muster/consumers/reset", jsonHandler(consumers::reset))
-                .post("/muster/consumers/skip", jsonHandler(consumers::skip));
-    }
-
-    private void addViewRoutes(Routes routes) {
-        ViewEndpoints views = new ViewEndpoints(node);
-        routes.withToken()
-                .get("/muster/views", jsonHandler(request -> views.listViews()))
-                .get("/muster/views/failures", jsonHandler(views::listFailures))
-                .post("/muster/views/rebuild", jsonHandler(views::rebuild));
     }
 
     Handler jsonHandler(Function<WebRequest, Record> endpoint) {

@@ -1,12 +1,12 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.store.NodeStore;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Gives the admin routes of one node bounded access to the store. Thread safe; calls block. */
 final class AdminStoreReads {
@@ -19,11 +19,11 @@ final class AdminStoreReads {
      */
     private static final Duration READ_PERMIT_TIMEOUT = Duration.ofMillis(1500);
 
-    private final Node node;
+    private final ActorSystem<?> system;
     private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
 
-    AdminStoreReads(Node node) {
-        this.node = node;
+    AdminStoreReads(ActorSystem<?> system) {
+        this.system = system;
     }
 
     /** Runs a task with a new reader. Throws {@link AdminRequestException} if the store is busy or fails. */
@@ -51,6 +51,6 @@ final class AdminStoreReads {
     }
 
     private StoreReader openReader() {
-        return NodeStore.open(node.system()).openReader();
+        return NodeStore.open(system).openReader();
     }
 }

@@ -1,14 +1,16 @@
 package dev.muster.runtime.admin;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.cluster.placement.ShardId;
@@ -17,9 +19,12 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.cluster.Cluster;
 import org.jspecify.annotations.Nullable;
@@ -32,18 +37,17 @@ final class ClusterEndpoints {
     private static final int DEFAULT_HOT_LIMIT = 20;
     private static final int MAX_HOT_LIMIT = 128;
 
-    private final Node node;
+    private final NodeServices node;
     private final List<EntityType<?>> types;
     private final MemberQueryClient queryClient;
-    private final ViewEndpoints views;
 
     /**
      * The response of {@code /muster/status}.
      *
      * @param healthy whether every member is reachable, and every member that supports admin queries has reported that
      *     it is ready
-     * @param needsAttention whether a member reports a stuck workflow, a stalled consumer or an overdue message, or a
-     *     view has a problem. This does not affect {@code healthy}, on which rolling restarts wait
+     * @param needsAttention whether a member reports a stuck workflow or an overdue message, or a feature has a
+     *     problem. This does not affect {@code healthy}, on which rolling restarts wait
      */
     record ClusterStatus(
             String cluster,
@@ -51,9 +55,9 @@ final class ClusterEndpoints {
             boolean healthy,
             boolean needsAttention,
             List<String> unreachable,
-            List<ViewEndpoints.ViewProblems> viewProblems,
             List<JsonNode> rows,
-            List<MissingMember> missing) {}
+            List<MissingMember> missing,
+            @JsonAnyGetter Map<String, List<? extends Record>> problems) {}
 
     record MemberList(String cluster, List<AdminViews.MemberRow> rows) {}
 
@@ -78,14 +82,13 @@ final class ClusterEndpoints {
      */
     record DrainResponse(String member, String uid, boolean self) {}
 
-    ClusterEndpoints(Node node, List<EntityType<?>> types) {
+    ClusterEndpoints(NodeServices node) {
         this.node = node;
-        this.types = types;
+        this.types = node.types();
         this.queryClient = new MemberQueryClient(node.system());
-        this.views = new ViewEndpoints(node);
     }
 
-    ClusterStatus queryStatus() {
+    ClusterStatus queryStatus(NodeHooks hooks) {
         QueryResult queryResult = queryClient.queryAll(newQuery("status"));
         List<String> unreachable = node.membership().members().stream()
                 .filter(member -> !member.isReachable())
@@ -94,20 +97,24 @@ final class ClusterEndpoints {
         boolean isHealthy = queryResult.missing().isEmpty()
                 && queryResult.rows().stream().allMatch(row -> row.path("ready").asBoolean())
                 && unreachable.isEmpty();
-        List<ViewEndpoints.ViewProblems> viewProblems = views.findProblems(queryResult.missing());
+        Set<String> silent =
+                queryResult.missing().stream().map(MissingMember::member).collect(Collectors.toSet());
+        Map<String, List<? extends Record>> problems = new TreeMap<>();
+        hooks.clusterProblems().forEach((name, finder) -> problems.put(name, finder.apply(silent)));
         return new ClusterStatus(
                 node.settings().clusterName(),
                 node.self().node().address(),
                 isHealthy,
-                !viewProblems.isEmpty() || queryResult.rows().stream().anyMatch(ClusterEndpoints::needsAttention),
+                !problems.values().stream().allMatch(List::isEmpty)
+                        || queryResult.rows().stream().anyMatch(row -> needsAttention(row, hooks)),
                 unreachable,
-                viewProblems,
                 queryResult.rows(),
-                queryResult.missing());
+                queryResult.missing(),
+                problems);
     }
 
-    private static boolean needsAttention(JsonNode statusRow) {
-        return Stream.of("stuckWorkflows", "stalledConsumerShares", "overdueMessages")
+    private static boolean needsAttention(JsonNode statusRow, NodeHooks hooks) {
+        return Stream.concat(Stream.of("stuckWorkflows", "overdueMessages"), hooks.memberProblems().keySet().stream())
                 .anyMatch(count -> statusRow.path(count).asLong() > 0);
     }
 
@@ -135,14 +142,6 @@ final class ClusterEndpoints {
         return queryClient.queryAll(newQuery("stuck", request)).sorted(byTimeField("since"));
     }
 
-    QueryResult queryLocks() {
-        return queryClient
-                .queryAll(newQuery("locks"))
-                .sorted(byTextField("kind")
-                        .thenComparing(byTextField("name"))
-                        .thenComparing(row -> !row.hasNonNull("token")));
-    }
-
     QueryResult queryDecisions() {
         return queryClient.queryAll(newQuery("decisions")).sorted(byTimeField("at"));
     }
@@ -159,7 +158,9 @@ final class ClusterEndpoints {
         List<MissingMember> missing = List.of();
         try {
             owner = NodeThreads.of(node.system())
-                    .orTimeout(node.where(type.type(), id).toCompletableFuture(), MemberQueryClient.QUERY_TIMEOUT)
+                    .orTimeout(
+                            node.sharding().where(type.type(), id).toCompletableFuture(),
+                            MemberQueryClient.QUERY_TIMEOUT)
                     .join()
                     .map(NodeId::address);
         } catch (CompletionException lookupFailure) {

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +40,7 @@ final class EntityEndpoints {
     private static final int DEFAULT_SINCE_SECONDS = 300;
     private static final int MAX_SINCE_SECONDS = 999_999_999;
 
-    private final Node node;
+    private final ActorSystem<?> system;
     private final List<EntityType<?>> types;
     private final AdminStoreReads reads;
 
@@ -88,8 +88,8 @@ final class EntityEndpoints {
      */
     record IdPage(String type, List<String> ids, @Nullable String next) {}
 
-    EntityEndpoints(Node node, List<EntityType<?>> types, AdminStoreReads reads) {
-        this.node = node;
+    EntityEndpoints(ActorSystem<?> system, List<EntityType<?>> types, AdminStoreReads reads) {
+        this.system = system;
         this.reads = reads;
         this.types = types;
     }
@@ -98,7 +98,7 @@ final class EntityEndpoints {
         String name = QueryParameters.requireEntityType(request, types).name();
         String id = QueryParameters.requireString(request, "id");
         int count = QueryParameters.intOrDefault(request, "events", DEFAULT_EVENT_COUNT, MAX_EVENT_COUNT);
-        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        StoredEntityInspector type = StoredEntityInspectors.of(system).forType(name);
         type.requirePersistent();
         Optional<? extends Record> found = reads.withReader(store -> type.isEventSourced()
                 ? readEventSourcedState(store, name, id, count)
@@ -108,7 +108,7 @@ final class EntityEndpoints {
     }
 
     private Optional<DurableStateView> readDurableState(StoreReader store, String name, String id) {
-        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        StoredEntityInspector type = StoredEntityInspectors.of(system).forType(name);
         return StoreReaders.readCurrentState(store, type.persistenceIdOf(id))
                 .map(stored -> new DurableStateView(
                         name,
@@ -119,7 +119,7 @@ final class EntityEndpoints {
     }
 
     private Optional<EventSourcedView> readEventSourcedState(StoreReader store, String name, String id, int count) {
-        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        StoredEntityInspector type = StoredEntityInspectors.of(system).forType(name);
         String persistenceId = type.persistenceIdOf(id);
         StoredEntityInspector.RebuiltState rebuiltState = type.rebuildState(
                 id, store::readNewestSnapshot, (from, into) -> store.replayToEnd(persistenceId, from, into));
@@ -181,7 +181,7 @@ final class EntityEndpoints {
     IdPage listIds(WebRequest request) {
         String name = QueryParameters.requireEntityType(request, types).name();
         StoreReader.IdSource source =
-                StoreReaders.idSourceOf(StoredEntityInspectors.of(node.system()).forType(name));
+                StoreReaders.idSourceOf(StoredEntityInspectors.of(system).forType(name));
         int limit = QueryParameters.intOrDefault(
                 request, "limit", StoreReader.MAX_IDS_PER_PAGE, 1, StoreReader.MAX_IDS_PER_PAGE);
         StoreReader.IdPage page = reads.withReader(store -> store.listIds(name, source, request.query("after"), limit));
@@ -190,7 +190,7 @@ final class EntityEndpoints {
 
     EventPage listEvents(WebRequest request) {
         String name = QueryParameters.requireEntityType(request, types).name();
-        StoredEntityInspector type = StoredEntityInspectors.of(node.system()).forType(name);
+        StoredEntityInspector type = StoredEntityInspectors.of(system).forType(name);
         if (!type.isEventSourced()) {
             throw new IllegalArgumentException(name + " stores no events");
         }

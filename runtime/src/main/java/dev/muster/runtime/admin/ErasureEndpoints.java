@@ -2,7 +2,6 @@ package dev.muster.runtime.admin;
 
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.Erasures.Unfinished;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.store.NodeStore;
 import java.util.Comparator;
 import java.util.List;
@@ -10,12 +9,13 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Implements the admin route that lists unfinished erasures. Calls block. */
 final class ErasureEndpoints {
     private static final int MAX_ROWS = 1000;
 
-    private final Node node;
+    private final ActorSystem<?> system;
 
     record ErasureRow(String type, String id, String since) {
         static ErasureRow of(Unfinished erasure) {
@@ -30,8 +30,8 @@ final class ErasureEndpoints {
 
     record ErasureList(List<ErasureRow> rows, boolean more) {}
 
-    ErasureEndpoints(Node node) {
-        this.node = node;
+    ErasureEndpoints(ActorSystem<?> system) {
+        this.system = system;
     }
 
     ErasureList listUnfinished() {
@@ -47,7 +47,7 @@ final class ErasureEndpoints {
 
     private List<Unfinished> readFromStore() {
         try {
-            return NodeStore.open(node.system())
+            return NodeStore.open(system)
                     .erasures()
                     .listUnfinished(MAX_ROWS + 1)
                     .get(StoreReader.TIME_LIMIT.toMillis(), TimeUnit.MILLISECONDS);

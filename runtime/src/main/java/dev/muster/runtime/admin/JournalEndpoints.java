@@ -9,7 +9,7 @@ import dev.muster.persistence.provider.StoreDescription;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.persistence.sqlite.rescue.JournalBackup;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.join.JoinCheck;
 import dev.muster.runtime.store.NodeStore;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class JournalEndpoints {
     private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    private final Node node;
+    private final NodeServices node;
     private final AtomicBoolean isBackupRunning = new AtomicBoolean();
 
     /**
@@ -56,7 +56,7 @@ final class JournalEndpoints {
 
     record BackupResult(String member, String file, long bytes, String contents) {}
 
-    JournalEndpoints(Node node) {
+    JournalEndpoints(NodeServices node) {
         this.node = node;
     }
 

@@ -1,7 +1,7 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.crdt.KeyKind;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import java.util.List;
 import java.util.Locale;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyEndpoints {
     private static final int MAX_KEYS_PER_PAGE = 1000;
 
-    private final Node node;
+    private final NodeServices node;
 
     /**
      * One page of keys.
@@ -20,7 +20,7 @@ final class KeyEndpoints {
      */
     record KeyPage(List<String> keys, @Nullable String next) {}
 
-    KeyEndpoints(Node node) {
+    KeyEndpoints(NodeServices node) {
         this.node = node;
     }
 
@@ -34,11 +34,12 @@ final class KeyEndpoints {
             throw new IllegalArgumentException("kind must be one of " + names + ", was [" + name + "]");
         }
         int limit = QueryParameters.intOrDefault(request, "limit", MAX_KEYS_PER_PAGE, 1, MAX_KEYS_PER_PAGE);
-        List<String> keys = node.keys(
-                kinds.get(names.indexOf(name)),
-                request.query("prefix").orElse(""),
-                request.query("after").orElse(""),
-                limit + 1);
+        List<String> keys = node.crdts()
+                .keys(
+                        kinds.get(names.indexOf(name)),
+                        request.query("prefix").orElse(""),
+                        request.query("after").orElse(""),
+                        limit + 1);
         return keys.size() > limit ? new KeyPage(keys.subList(0, limit), keys.get(limit - 1)) : new KeyPage(keys, null);
     }
 }

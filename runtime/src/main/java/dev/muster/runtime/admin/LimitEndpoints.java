@@ -1,7 +1,7 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityType;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 
 /** Implements the admin route for rate limits. Calls block. */
-record LimitEndpoints(Node node, List<EntityType<?>> types) {
+record LimitEndpoints(NodeServices node, List<EntityType<?>> types) {
     private static final Logger LOG = OneLineLogger.of(LimitEndpoints.class);
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(7);
 
@@ -27,7 +27,7 @@ record LimitEndpoints(Node node, List<EntityType<?>> types) {
                     "no workflow of this node has the rate limit [" + name + "]; they have " + declared);
         }
         try {
-            boolean wasPaused = RateLimitSetup.resume(node::entity, name, ASK_TIMEOUT)
+            boolean wasPaused = RateLimitSetup.resume(node.sharding()::entity, name, ASK_TIMEOUT)
                     .toCompletableFuture()
                     .join();
             LOG.info(

@@ -26,7 +26,7 @@ import org.apache.pekko.pattern.Patterns;
  * Sends an admin query to the {@link AdminActor} of several members in parallel, merges their rows, and lists the
  * members that did not reply. Thread safe.
  */
-final class MemberQueryClient {
+public final class MemberQueryClient {
     /** The members are queried in parallel, so this also bounds the whole query. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
@@ -36,7 +36,7 @@ final class MemberQueryClient {
      * A member that contributed no rows. The reason is phrased to follow the address, as in "did not answer within 3
      * s".
      */
-    record MissingMember(String member, String reason) {}
+    public record MissingMember(String member, String reason) {}
 
     /**
      * The merged replies of the members.
@@ -44,13 +44,13 @@ final class MemberQueryClient {
      * @param rows the rows, each with a {@code member} field that holds its sender's address
      * @param omitted how many further rows did not fit into the replies
      */
-    record QueryResult(List<JsonNode> rows, List<MissingMember> missing, int omitted) {
-        QueryResult sorted(Comparator<JsonNode> order) {
+    public record QueryResult(List<JsonNode> rows, List<MissingMember> missing, int omitted) {
+        public QueryResult sorted(Comparator<JsonNode> order) {
             return new QueryResult(rows.stream().sorted(order).toList(), missing, omitted);
         }
     }
 
-    MemberQueryClient(ActorSystem<?> system) {
+    public MemberQueryClient(ActorSystem<?> system) {
         this.system = system;
     }
 
@@ -58,17 +58,17 @@ final class MemberQueryClient {
      * Queries all members, including this node even if it has not joined yet. Blocks until all have replied or timed
      * out.
      */
-    QueryResult queryAll(ObjectNode query) {
+    public QueryResult queryAll(ObjectNode query) {
         return queryMatching(node -> true, query);
     }
 
     /** Queries the members that match {@code filter}. Blocks until all have replied or timed out. */
-    QueryResult queryMatching(Predicate<NodeId> filter, ObjectNode query) {
+    public QueryResult queryMatching(Predicate<NodeId> filter, ObjectNode query) {
         return queryMembers((node, roles) -> filter.test(node), query);
     }
 
     /** Queries the members whose id and roles match {@code filter}. Blocks until all have replied or timed out. */
-    QueryResult queryMembers(BiPredicate<NodeId, Set<String>> filter, ObjectNode query) {
+    public QueryResult queryMembers(BiPredicate<NodeId, Set<String>> filter, ObjectNode query) {
         SortedMap<NodeId, CompletableFuture<JsonNode>> replies = new TreeMap<>();
         knownMembers().forEach((node, member) -> {
             if (filter.test(node, member.getRoles())) {

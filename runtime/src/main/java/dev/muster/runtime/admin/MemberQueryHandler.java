@@ -1,16 +1,13 @@
 package dev.muster.runtime.admin;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
-import dev.muster.membership.wire.Unicode;
-import dev.muster.runtime.Node;
-import dev.muster.runtime.consumer.ConsumerAdmin;
-import dev.muster.runtime.coordination.OpenClaim;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.overload.OverloadCounts;
-import dev.muster.runtime.view.NodeViews;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
@@ -23,7 +20,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -33,13 +32,11 @@ import java.util.stream.Collectors;
  * names of the row records are part of the wire format.
  */
 final class MemberQueryHandler {
-    /** Truncates the reason why a workflow is stuck, so that many workflows fit into one reply. */
-    private static final int MAX_REASON_LENGTH = 500;
 
-    private final Node node;
+    private final NodeServices node;
     private final Sharding sharding;
-    private final NodeLease lease;
-    private final NodeViews views;
+    private final NodeHooks hooks;
+    private final Runnable closeNode;
     private final List<EntityType<?>> types;
     private final String version;
 
@@ -56,9 +53,10 @@ final class MemberQueryHandler {
             int shards,
             long entities,
             long stuckWorkflows,
-            int stalledConsumerShares,
+
             int overdueMessages,
-            OverloadCounts overload) {}
+            OverloadCounts overload,
+            @JsonAnyGetter Map<String, Integer> problems) {}
 
     record HotEntityRow(String type, String id, double perSecond, double uncertainty) {}
 
@@ -66,13 +64,12 @@ final class MemberQueryHandler {
 
     record TimedDecisionRow(String at, String ground, List<String> victims, String strategy, String sentence) {}
 
-    MemberQueryHandler(
-            Node node, Sharding sharding, NodeLease lease, NodeViews views, List<EntityType<?>> types, String version) {
+    MemberQueryHandler(NodeServices node, NodeHooks hooks, Runnable closeNode, String version) {
         this.node = node;
-        this.sharding = sharding;
-        this.lease = lease;
-        this.views = views;
-        this.types = types;
+        this.sharding = node.sharding();
+        this.hooks = hooks;
+        this.closeNode = closeNode;
+        this.types = node.hostedTypes();
         this.version = version;
     }
 
@@ -93,11 +90,10 @@ final class MemberQueryHandler {
         if (!query.path("uid").asText().equals(AdminViews.formatUid(node.self().node()))) {
             throw new AdminRequestException(409, "has stopped, and another process runs at its address");
         }
-        return switch (query.path("ask").asText()) {
-            case ViewRows.FAILURES_QUERY -> ViewRows.listFailures(views, query);
-            case ViewRows.REBUILD_QUERY -> ViewRows.rebuild(views, query);
-            default -> CompletableFuture.completedFuture(handleSynchronously(query));
-        };
+        var ofFeature = hooks.memberQueries().get(query.path("ask").asText());
+        return ofFeature == null
+                ? CompletableFuture.completedFuture(handleSynchronously(query))
+                : ofFeature.apply(query);
     }
 
     private List<? extends Record> handleSynchronously(JsonNode query) {
@@ -114,23 +110,25 @@ final class MemberQueryHandler {
             case "shards" -> listShards(selectedTypes, query);
             case "hot" -> listHotEntities(selectedTypes, query.path("limit").asInt());
             case "stuck" -> listStuckWorkflows(selectedTypes);
-            case "locks" -> listLockClaims();
-            case MessageEndpoints.LIST_QUERY -> MessageEndpoints.listLocal(node, query);
+
+            case MessageEndpoints.LIST_QUERY -> MessageEndpoints.listLocal(node.system(), query);
             case MessageEndpoints.RETRY_QUERY, MessageEndpoints.DISCARD_QUERY ->
-                MessageEndpoints.repairLocal(node, query);
+                MessageEndpoints.repairLocal(node.system(), query);
             case SubscriptionRows.QUERY -> SubscriptionRows.listLocal(node.system());
-            case ViewRows.LIST_QUERY -> ViewRows.listLocal(views);
+
             case "decisions" -> listDecisions();
             case "log" ->
                 List.of(LogLevels.setLevel(
                         query.path("logger").asText(), query.path("level").asText()));
-            case "drain" -> List.of(NodeDrain.of(node.system()).start(node));
+            case "drain" -> List.of(NodeDrain.of(node.system()).start(node, closeNode));
             default ->
                 throw new AdminRequestException(409, "runs a release of Muster that does not support this command");
         };
     }
 
     private StatusRow buildStatusRow() {
+        Map<String, Integer> problems = new TreeMap<>();
+        hooks.memberProblems().forEach((name, count) -> problems.put(name, count.getAsInt()));
         List<Readiness.Fault> failing = node.readiness().faults();
         return new StatusRow(
                 version,
@@ -138,17 +136,17 @@ final class MemberQueryHandler {
                 failing.isEmpty(),
                 failing,
                 node.system().uptime(),
-                lease.left().toMillis(),
+                node.lease().left().toMillis(),
                 sharding.localShards().values().stream()
                         .mapToInt(Integer::intValue)
                         .sum(),
                 sharding.counters().entities(),
                 types.stream().mapToLong(this::countStuckWorkflows).sum(),
-                ConsumerAdmin.of(node).localStalledShares().size(),
                 OverdueMessages.of(node.system())
                         .list(OverdueMessages.DEFAULT_MIN_AGE)
                         .size(),
-                OverloadCounts.read(node.system()));
+                OverloadCounts.read(node.system()),
+                problems);
     }
 
     /**
@@ -197,25 +195,10 @@ final class MemberQueryHandler {
                                 id,
                                 status.step(),
                                 status.since().toString(),
-                                abbreviateReason(status.reason()))));
+                                AdminJson.abbreviateReason(status.reason()))));
             }
         }
         return rows;
-    }
-
-    static String abbreviateReason(String reason) {
-        return Unicode.abbreviate(reason, MAX_REASON_LENGTH);
-    }
-
-    private List<OpenClaim> listLockClaims() {
-        try {
-            return OpenClaim.listAll(node.locks()).stream()
-                    .sorted(Comparator.comparing((OpenClaim claim) -> claim.token() == null)
-                            .thenComparing(OpenClaim::name))
-                    .toList();
-        } catch (IllegalStateException coordinationDisabled) {
-            return List.of();
-        }
     }
 
     private List<TimedDecisionRow> listDecisions() {

@@ -2,7 +2,6 @@ package dev.muster.runtime.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
 import dev.muster.runtime.web.WebRequest;
@@ -13,6 +12,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Implements the admin routes that list, retry and discard overdue outbox messages and reminders, and a member's
@@ -31,8 +31,8 @@ final class MessageEndpoints {
 
     record RepairResponse(String member, String result) {}
 
-    MessageEndpoints(Node node, List<EntityType<?>> types) {
-        this.queryClient = new MemberQueryClient(node.system());
+    MessageEndpoints(ActorSystem<?> system, List<EntityType<?>> types) {
+        this.queryClient = new MemberQueryClient(system);
         this.types = types;
     }
 
@@ -92,8 +92,8 @@ final class MessageEndpoints {
     }
 
     /** Returns this member's rows for {@link #LIST_QUERY}. */
-    static List<OverdueMessages.Row> listLocal(Node node, JsonNode query) {
-        return OverdueMessages.of(node.system())
+    static List<OverdueMessages.Row> listLocal(ActorSystem<?> system, JsonNode query) {
+        return OverdueMessages.of(system)
                 .list(Duration.ofSeconds(query.path("seconds").asLong()))
                 .stream()
                 .filter(row -> !query.has("type")
@@ -102,8 +102,8 @@ final class MessageEndpoints {
     }
 
     /** Carries out a retry or a discard. Returns no row if this member does not have the item. */
-    static List<OverdueMessages.RepairResult> repairLocal(Node node, JsonNode query) {
-        OverdueMessages overdue = OverdueMessages.of(node.system());
+    static List<OverdueMessages.RepairResult> repairLocal(ActorSystem<?> system, JsonNode query) {
+        OverdueMessages overdue = OverdueMessages.of(system);
         String typeName = query.path("type").asText();
         String id = query.path("id").asText();
         String key = query.path("key").asText();

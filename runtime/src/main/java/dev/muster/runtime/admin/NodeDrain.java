@@ -4,7 +4,7 @@ import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -68,13 +68,13 @@ public final class NodeDrain implements Extension {
     }
 
     /** Starts the drain on a new thread and returns immediately. Idempotent. */
-    DrainStarted start(Node node) {
+    DrainStarted start(NodeServices node, Runnable closeNode) {
         DrainStarted started = new DrainStarted(AdminViews.formatUid(node.self().node()));
         if (isRequested.compareAndSet(false, true)) {
             LOG.info("Draining this node at an operator's request: handing off its entities, leaving the "
                     + "cluster and stopping");
             node.timeline().record("member", "an operator requested a drain of this node");
-            Thread thread = NodeThreads.of(node.system()).newThread("muster-drain", () -> shutDown(node));
+            Thread thread = NodeThreads.of(node.system()).newThread("muster-drain", () -> shutDown(node, closeNode));
             thread.setDaemon(false); // It outlives the actor system, and the JVM must wait for it.
             thread.start();
         }
@@ -85,7 +85,7 @@ public final class NodeDrain implements Extension {
      * Runs the same coordinated shutdown as SIGTERM before closing the node. That keeps the web server running until
      * the end, so that it can report that the node is not ready, and list the members.
      */
-    private void shutDown(Node node) {
+    private void shutDown(NodeServices node, Runnable closeNode) {
         try {
             CompletableFuture<Done> stopped = CoordinatedShutdown.get(node.system())
                     .runAll(CoordinatedShutdown.jvmExitReason())
@@ -94,7 +94,7 @@ public final class NodeDrain implements Extension {
             NodeThreads.of(node.system())
                     .completeOnTimeout(stopped, Done.done(), SHUTDOWN_TIMEOUT)
                     .join();
-            node.close();
+            closeNode.run();
         } finally {
             closed.complete(true);
         }

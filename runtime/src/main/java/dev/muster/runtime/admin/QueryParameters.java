@@ -8,10 +8,10 @@ import java.util.List;
  * Reads and validates the query parameters of an admin request. Ids are passed in the query string, because proxies and
  * servlet containers reject or rewrite slashes and dots in a path.
  */
-final class QueryParameters {
+public final class QueryParameters {
     private QueryParameters() {}
 
-    static String requireString(WebRequest request, String name) {
+    public static String requireString(WebRequest request, String name) {
         return request.query(name)
                 .filter(value -> !value.isEmpty())
                 .orElseThrow(() -> new IllegalArgumentException(name + " must be given and must not be empty"));

@@ -1,7 +1,6 @@
 package dev.muster.runtime.admin;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Workflow;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the workflows of one type from the store, without activating them. Calls block. */
@@ -37,9 +37,9 @@ final class StoredWorkflows {
             List<String> unreadable,
             @Nullable String next) {}
 
-    StoredWorkflows(Node node, EntityType<?> type, AdminStoreReads reads) {
+    StoredWorkflows(ActorSystem<?> system, EntityType<?> type, AdminStoreReads reads) {
         this.typeName = type.name();
-        this.inspector = StoredEntityInspectors.of(node.system()).forType(typeName);
+        this.inspector = StoredEntityInspectors.of(system).forType(typeName);
         this.graph = WorkflowGraph.of((Workflow<?, ?>) type.factory().get());
         this.reads = reads;
     }

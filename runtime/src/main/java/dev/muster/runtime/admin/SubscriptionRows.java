@@ -46,6 +46,6 @@ final class SubscriptionRows {
                 feed.type(),
                 feed.id(),
                 feed.subscribers(),
-                MemberQueryHandler.abbreviateReason(feed.lastFailure()));
+                AdminJson.abbreviateReason(feed.lastFailure()));
     }
 }

@@ -2,7 +2,7 @@ package dev.muster.runtime.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
@@ -37,7 +37,7 @@ final class WorkflowEndpoints {
 
     private static final String DEFAULT_UNDO_REASON = "requested by an operator";
 
-    private final Node node;
+    private final NodeServices node;
     private final List<EntityType<?>> types;
     private final AdminStoreReads reads;
     private final Map<String, StoredWorkflows> storedByType = new ConcurrentHashMap<>();
@@ -111,7 +111,7 @@ final class WorkflowEndpoints {
     /** Stands for any workflow class, because Muster's own requests do not depend on the class or its plan. */
     private abstract static class AnyWorkflow extends Workflow<AnyWorkflow, Object> {}
 
-    WorkflowEndpoints(Node node, List<EntityType<?>> types, AdminStoreReads reads) {
+    WorkflowEndpoints(NodeServices node, List<EntityType<?>> types, AdminStoreReads reads) {
         this.node = node;
         this.types = types;
         this.reads = reads;
@@ -293,7 +293,7 @@ final class WorkflowEndpoints {
 
     @SuppressWarnings("unchecked") // See AnyWorkflow.
     private <R> R ask(EntityType<?> type, String id, Request<AnyWorkflow, R> request) {
-        EntityRef<AnyWorkflow> workflow = node.entity((Class<AnyWorkflow>) type.type(), id);
+        EntityRef<AnyWorkflow> workflow = node.sharding().entity((Class<AnyWorkflow>) type.type(), id);
         try {
             return workflow.ask(request, ASK_TIMEOUT).toCompletableFuture().join();
         } catch (CompletionException failed) {
@@ -322,7 +322,7 @@ final class WorkflowEndpoints {
     }
 
     private StoredWorkflows stored(EntityType<?> type) {
-        return storedByType.computeIfAbsent(type.name(), name -> new StoredWorkflows(node, type, reads));
+        return storedByType.computeIfAbsent(type.name(), name -> new StoredWorkflows(node.system(), type, reads));
     }
 
     private static ChangeResult toResult(

@@ -153,7 +153,7 @@ public final class ApiDispatcher implements AutoCloseable {
     public CompletionStage<ApiResponse> dispatch(ApiRequest request, CompletionStage<?> gone) {
         Tracer.Parent parent;
         try {
-            parent = CallerTrace.capture(node, request.caller());
+            parent = CallerTrace.capture(node.system(), request.caller());
         } catch (RuntimeException | Error e) { // The tracer is the application's code.
             return CompletableFuture.completedStage(refuse(ApiProblem.ofUnsent(e), request.method(), request.caller()));
         }
@@ -162,7 +162,7 @@ public final class ApiDispatcher implements AutoCloseable {
 
     /** Like {@link #dispatch}, but calls no tracer on this thread, and counts no watch, which may still be refused. */
     CompletionStage<ApiResponse> dispatchFromEventLoop(ApiRequest request, CompletionStage<?> gone) {
-        return admit(request, () -> CallerTrace.capture(node, request.caller()), gone);
+        return admit(request, () -> CallerTrace.capture(node.system(), request.caller()), gone);
     }
 
     private CompletionStage<ApiResponse> admit(

@@ -1,11 +1,11 @@
 package dev.muster.runtime.console;
 
 import dev.muster.membership.MembershipHealth;
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.Decision;
 import dev.muster.persistence.JournalMetrics;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.AdminViews;
+import dev.muster.runtime.feature.ConsoleSection;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.sharding.ShardingCounters;
@@ -53,7 +53,7 @@ record ClusterSection(
 
     record AskLatency(double medianMillis, double p99Millis) {}
 
-    static ClusterSection capture(Node node, NodeLease lease, ShardingCounters counters, List<String> features) {
+    static ClusterSection capture(NodeServices node, List<String> features) {
         List<AdminViews.MemberRow> members = AdminViews.memberRows(node.membership());
         MembershipHealth health = node.membership().health();
         List<Decision> decisions = node.membership().decisions();
@@ -63,9 +63,13 @@ record ClusterSection(
                 node.self().node().toString(),
                 node.settings().clusterName(),
                 features,
-                new Self(node.self().node().address(), lease.isValid(), health.localHealth(), health.isIsolated()),
+                new Self(
+                        node.self().node().address(),
+                        node.lease().isValid(),
+                        health.localHealth(),
+                        health.isIsolated()),
                 node.readiness().faults(),
-                computeTotals(members, counters, JournalMetrics.of(node.system())),
+                computeTotals(members, node.sharding().counters(), JournalMetrics.of(node.system())),
                 OverloadCounts.read(node.system()),
                 askLatenciesByType(node),
                 selectMembersToShow(members),
@@ -76,7 +80,7 @@ record ClusterSection(
                 RecentEvents.of(node.timeline().since(0)));
     }
 
-    private static SortedMap<String, AskLatency> askLatenciesByType(Node node) {
+    private static SortedMap<String, AskLatency> askLatenciesByType(NodeServices node) {
         SortedMap<String, AskLatency> latencies = new TreeMap<>();
         AskLatencies.of(node.system())
                 .latenciesByType()

@@ -1,11 +1,11 @@
 package dev.muster.runtime.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.crdt.Crdts;
-import dev.muster.membership.NodeLease;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.admin.AdminReports;
+import dev.muster.runtime.feature.ConsoleSection;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityType;
@@ -61,9 +61,13 @@ public final class ConsoleRoutes {
     private final PictureCache pictureCache;
     private final AdminReports reports;
     private final Set<String> workflowTypes;
+    private final Map<String, Supplier<ConsoleSection>> featureReports;
 
     /** Creates the routes. The node need not have joined yet. */
-    public ConsoleRoutes(Node node, Sharding sharding, Crdts crdts, NodeLease lease, List<EntityType<?>> types) {
+    public ConsoleRoutes(NodeServices node, NodeHooks hooks) {
+        this.featureReports = hooks.consoleReports();
+        Sharding sharding = node.sharding();
+        List<EntityType<?>> types = node.types();
         int shards = node.settings().hosting().shards();
         ShardAllocationReader allocationReader = new ShardAllocationReader(node.system());
         List<EntityType<?>> applicationTypes =
@@ -80,10 +84,10 @@ public final class ConsoleRoutes {
             features.add("consumers");
         }
         this.snapshotCache = new ConsoleSnapshotCache(Map.of(
-                "cluster", () -> ClusterSection.capture(node, lease, sharding.counters(), features),
+                "cluster", () -> ClusterSection.capture(node, features),
                 "shards", () -> ShardsSection.capture(allocationReader, applicationTypes, shards),
                 "entities", () -> EntitiesSection.capture(sharding, types),
-                "presence", () -> PresenceSection.capture(crdts)));
+                "presence", () -> PresenceSection.capture(node.crdts())));
         Map<String, Supplier<RingPicture>> rings = new TreeMap<>();
         applicationTypes.forEach(type -> rings.put(
                 type.name(),
@@ -94,8 +98,8 @@ public final class ConsoleRoutes {
                                 .readAllocations(List.of(type.name()))
                                 .getOrDefault(type.name(), new TreeMap<>()),
                         sharding.shards(type.type()))));
-        this.pictureCache = new PictureCache(() -> MembershipPicture.capture(node, lease), rings);
-        this.reports = new AdminReports(node, types);
+        this.pictureCache = new PictureCache(() -> MembershipPicture.capture(node), rings);
+        this.reports = new AdminReports(node, hooks);
     }
 
     static boolean isApplicationType(EntityType<?> type) {
@@ -124,12 +128,12 @@ public final class ConsoleRoutes {
                 routes,
                 "stuck-workflows",
                 () -> ProblemReport.ofStuckWorkflows(reports.queryStuckWorkflows(), workflowTypes));
-        addReportRoutes(routes, "stalled-consumers", () -> ProblemReport.ofStalledConsumers(reports.queryConsumers()));
+
         addReportRoutes(
                 routes,
                 "overdue-messages",
                 () -> ProblemReport.ofOverdueMessages(reports.queryOverdueMessages(), workflowTypes));
-        addReportRoutes(routes, "views", () -> ViewsReport.of(reports.queryViews()));
+        featureReports.forEach((name, report) -> addReportRoutes(routes, name, report));
         addReportRoutes(routes, "subscriptions", () -> SubscriptionReport.of(reports.querySubscriptions()));
         routes.withToken()
                 .get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()))

@@ -2,6 +2,7 @@ package dev.muster.runtime.console;
 
 import com.fasterxml.jackson.databind.util.RawValue;
 import dev.muster.runtime.admin.AdminJson;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.Map;

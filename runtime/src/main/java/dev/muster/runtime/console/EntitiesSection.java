@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import dev.muster.runtime.admin.AdminViews;
+import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import java.util.ArrayList;

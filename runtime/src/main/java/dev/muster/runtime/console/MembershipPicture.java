@@ -1,12 +1,11 @@
 package dev.muster.runtime.console;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionReview;
 import dev.muster.membership.swim.SwimExtension;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.AdminViews;
+import dev.muster.runtime.feature.NodeServices;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -36,10 +35,10 @@ record MembershipPicture(
     /** A decision. Its victims are given as {@code address#uid}, like {@code run}. */
     record DecisionRow(String ground, List<String> victims, String sentence) {}
 
-    static MembershipPicture capture(Node node, NodeLease lease) {
+    static MembershipPicture capture(NodeServices node) {
         SwimExtension swim = SwimExtension.get(node.system().classicSystem());
         NodeId self = node.self().node();
-        Duration left = lease.left();
+        Duration left = node.lease().left();
         List<Decision> decisions = node.membership().decisions();
         return new MembershipPicture(
                 self.toString(),

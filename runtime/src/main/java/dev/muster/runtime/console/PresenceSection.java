@@ -2,6 +2,7 @@ package dev.muster.runtime.console;
 
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Presence;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param problems the {@value #MAX_PROBLEMS} oldest problems
  * @param missing the members or consumer shares that did not report, so that the total may be too low
  */
-record ProblemReport(int total, List<Problem> problems, List<String> missing) implements ConsoleSection {
+public record ProblemReport(int total, List<Problem> problems, List<String> missing) implements ConsoleSection {
     static final int MAX_PROBLEMS = 20;
 
     /**
@@ -62,7 +63,7 @@ record ProblemReport(int total, List<Problem> problems, List<String> missing) im
                         text(row, "lastFailure")));
     }
 
-    static ProblemReport ofStalledConsumers(JsonNode response) {
+    public static ProblemReport ofStalledConsumers(JsonNode response) {
         List<Problem> problems = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (JsonNode consumer : response.path("rows")) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.console;
 
+import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.timeline.Event;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.console;
 
+import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.sharding.EntityType;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import dev.muster.runtime.console.ConsoleSnapshotCache.JsonVariants;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;

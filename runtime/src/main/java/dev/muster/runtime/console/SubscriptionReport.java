@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -74,4 +74,9 @@ interface ConsumerHost {
             @Nullable ShareLayout layout,
             EventOffset stored,
             boolean includesErasures);
+
+    /** Blocks until entities have handled the messages of a paused consumer. A simulation cannot reset a consumer. */
+    default void awaitMessagesDelivered(String consumerKey) {
+        throw new UnsupportedOperationException();
+    }
 }

@@ -3,12 +3,17 @@ package dev.muster.runtime.consumer;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.provider.StoreProvider;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.AdminJson;
+import dev.muster.runtime.admin.AdminReports;
+import dev.muster.runtime.console.ProblemReport;
+import dev.muster.runtime.feature.MetricList;
+import dev.muster.runtime.feature.NodeFeature;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
-import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
@@ -25,7 +30,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,7 +41,7 @@ import org.slf4j.Logger;
  * Manages the consumers of one node. It provides the entity types that run them, holds the readers of the shares that
  * are active on this node, and aggregates the shares' status reports into metrics. Thread safe.
  */
-public final class Consumers {
+public final class Consumers implements NodeFeature {
 
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A report older than this is ignored, because its share is idle or no longer on this node. */
@@ -61,7 +68,7 @@ public final class Consumers {
         this.definitions = List.copyOf(definitions);
     }
 
-    /** Returns the internal entity types that run consumers, or an empty list if the node has no consumers. */
+    @Override
     public List<EntityType<?>> entityTypes() {
         return definitions.isEmpty()
                 ? List.of()
@@ -70,24 +77,43 @@ public final class Consumers {
                         EntityType.of(Forwarder.class, Forwarder::new));
     }
 
+    @Override
+    public void open(NodeServices node, NodeHooks hooks) {
+        attach(node);
+        hooks.whenJoined().add(this::activateShares);
+        hooks.metrics().add(this::addMetrics);
+        ConsumerEndpoints endpoints = new ConsumerEndpoints(this);
+        hooks.adminReads().put("/muster/consumers", endpoints::listConsumers);
+        hooks.adminCommands().put("/muster/consumers/pause", endpoints::pause);
+        hooks.adminCommands().put("/muster/consumers/resume", endpoints::resume);
+        hooks.adminCommands().put("/muster/consumers/reset", endpoints::reset);
+        hooks.adminCommands().put("/muster/consumers/skip", endpoints::skip);
+        hooks.memberProblems()
+                .put("stalledConsumerShares", () -> localStalledShares().size());
+        hooks.consoleReports()
+                .put(
+                        "stalled-consumers",
+                        () -> ProblemReport.ofStalledConsumers(
+                                AdminJson.toTree(endpoints.listConsumers(AdminReports.UNFILTERED))));
+    }
+
     /**
      * Connects the consumers to their node before it joins the cluster. Throws if the node does not host the entity
      * type of a consumer.
      */
-    public void attach(Node node, Sharding sharding) {
+    public void attach(NodeServices node) {
         if (definitions.isEmpty()) {
             return; // The node may have no journal, so its event log must not be opened.
         }
         for (ConsumerDefinition<?> definition : definitions) {
-            String typeName = sharding.storedName(definition.entityClass());
+            String typeName = node.sharding().storedName(definition.entityClass());
             requireFencedWrites(
                     NodeStore.of(node.system()).provider(),
                     node.system().settings().config(),
                     definition.name(),
                     typeName);
         }
-        attach(new NodeConsumerHost(node, sharding));
-        ConsumerAdmin.of(node).attach(this);
+        attach(new NodeConsumerHost(node));
     }
 
     void attach(ConsumerHost host) {
@@ -134,8 +160,8 @@ public final class Consumers {
      *
      * @throws IllegalArgumentException if the node was started without that consumer
      */
-    public EventConsumer getConsumer(Node node, String name) {
-        return new EventConsumer(node, requireConsumer(name));
+    public EventConsumer getConsumer(String name) {
+        return new EventConsumer(requireConsumer(name));
     }
 
     List<String> names() {
@@ -244,30 +270,42 @@ public final class Consumers {
         return aggregateReports(statusReport -> statusReport.failure().isPresent() ? 1 : 0, Double::sum);
     }
 
-    /** Returns the number of failed attempts on this node, by consumer. */
-    public SortedMap<String, Long> failureCountsByConsumer() {
-        SortedMap<String, Long> counts = new TreeMap<>();
+    private void addMetrics(MetricList metrics) {
+        metrics.add(
+                "muster_consumer_lag_seconds",
+                "How long the oldest unhandled event of a consumer on this node has been waiting.",
+                "consumer",
+                lagSecondsByConsumer());
+        metrics.add(
+                "muster_consumer_failing_shares",
+                "Shares of a consumer on this node that are stalled by a failure.",
+                "consumer",
+                failingSharesByConsumer());
+        metrics.add(
+                "muster_consumer_failures_total",
+                "Failed attempts of a consumer on this node to read or handle events.",
+                "consumer",
+                countsOf(AttachedConsumer::failureCount));
+        metrics.add(
+                "muster_consumer_skipped_events_total",
+                "Failing events that a consumer on this node was told to skip.",
+                "consumer",
+                countsOf(AttachedConsumer::skipCount));
+        metrics.add(
+                "muster_consumer_erasures_total",
+                "Erasures that a consumer on this node has handled.",
+                "consumer",
+                countsOf(AttachedConsumer::erasureCount));
+    }
+
+    private Map<String, Long> countsOf(Function<AttachedConsumer<?>, LongAdder> counter) {
+        Map<String, Long> counts = new TreeMap<>();
         consumersByName.forEach(
-                (name, consumer) -> counts.put(name, consumer.failureCount().sum()));
+                (name, consumer) -> counts.put(name, counter.apply(consumer).sum()));
         return counts;
     }
 
-    /** Returns the number of skips that were stored on this node, by consumer. */
-    public SortedMap<String, Long> skipCountsByConsumer() {
-        SortedMap<String, Long> counts = new TreeMap<>();
-        consumersByName.forEach(
-                (name, consumer) -> counts.put(name, consumer.skipCount().sum()));
-        return counts;
-    }
-
-    /** Returns the number of erasures that were handled on this node, by consumer. */
-    public SortedMap<String, Long> erasureCountsByConsumer() {
-        SortedMap<String, Long> counts = new TreeMap<>();
-        consumersByName.forEach(
-                (name, consumer) -> counts.put(name, consumer.erasureCount().sum()));
-        return counts;
-    }
-
+    /** Returns the shares on this node that are failing, or have hung for about a minute. */
     List<StalledShare> localStalledShares() {
         List<StalledShare> stalled = new ArrayList<>();
         for (String name : names()) {

@@ -1,7 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.bridge.UndeliveredMessages;
@@ -24,11 +24,11 @@ final class DeliveryBarrier {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    private final Node node;
+    private final NodeServices node;
     private final String consumerKey;
     private final Duration maxStall;
 
-    DeliveryBarrier(Node node, String consumerKey, Duration maxStall) {
+    DeliveryBarrier(NodeServices node, String consumerKey, Duration maxStall) {
         this.node = node;
         this.consumerKey = consumerKey;
         this.maxStall = maxStall;
@@ -40,7 +40,7 @@ final class DeliveryBarrier {
      * @throws IllegalStateException if a forwarder delivers nothing for {@code maxStall}, or the store cannot be read
      */
     void awaitAllDelivered() {
-        int shardCount = node.shards(Forwarder.class).size();
+        int shardCount = node.sharding().shards(Forwarder.class).size();
         for (int shard = 0; shard < shardCount; shard++) {
             int currentShard = shard;
             readFromStore(storeAccess ->

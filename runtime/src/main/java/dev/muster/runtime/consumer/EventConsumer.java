@@ -1,6 +1,5 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
@@ -34,11 +33,10 @@ public final class EventConsumer {
     /** A share that is unreachable delays a skip in another share by this long, but does not prevent it. */
     private static final Duration SKIP_LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Node node;
     private final AttachedConsumer<?> consumer;
 
-    EventConsumer(Node node, AttachedConsumer<?> consumer) {
-        this.node = node;
+    EventConsumer(AttachedConsumer<?> consumer) {
+
         this.consumer = consumer;
     }
 
@@ -85,8 +83,9 @@ public final class EventConsumer {
         if (!consumer.sendsMessages()) {
             return CompletableFuture.completedFuture(null);
         }
-        DeliveryBarrier barrier = new DeliveryBarrier(node, consumer.key(), DeliveryBarrier.MAX_STALL);
-        return CompletableFuture.runAsync(barrier::awaitAllDelivered, consumer.executor());
+
+        return CompletableFuture.runAsync(
+                () -> consumer.host().awaitMessagesDelivered(consumer.key()), consumer.executor());
     }
 
     /**
@@ -158,7 +157,8 @@ public final class EventConsumer {
             return CompletableFuture.failedFuture(skipRefused(obstacle.get()));
         }
         return consumer.collectAvailableReports(SKIP_LOOKUP_TIMEOUT)
-                .thenCompose(reports -> node.entity(
+                .thenCompose(reports -> consumer.host()
+                        .entity(
                                 ConsumerShare.class,
                                 findShareOfEvent(key, reports).entityId())
                         .ask(new ConsumerShare.Skip(key)))
@@ -220,8 +220,9 @@ public final class EventConsumer {
     private <R> CompletionStage<List<R>> askAllShares(Request<ConsumerShare, R> request) {
         CompletionStage<List<R>> all = CompletableFuture.completedFuture(new ArrayList<>());
         for (ShareId shareId : consumer.shareIds()) {
-            CompletionStage<R> reply =
-                    node.entity(ConsumerShare.class, shareId.entityId()).ask(request);
+            CompletionStage<R> reply = consumer.host()
+                    .entity(ConsumerShare.class, shareId.entityId())
+                    .ask(request);
             all = all.thenCombine(reply, (replies, next) -> {
                 replies.add(next);
                 return replies;

@@ -8,7 +8,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
@@ -36,21 +36,26 @@ final class NodeConsumerHost implements ConsumerHost {
     /** An event takes one more place in a batch for this many bytes, so a batch holds about 512 KiB or one event. */
     private static final int BYTES_PER_WEIGHT = (512 << 10) / ShareReader.MAX_BATCH_SIZE;
 
-    private final Node node;
+    private final NodeServices node;
     private final Sharding sharding;
     private final NodeLease lease;
     private final EventLog eventLog;
 
-    NodeConsumerHost(Node node, Sharding sharding) {
+    NodeConsumerHost(NodeServices node) {
         this.node = node;
-        this.sharding = sharding;
-        this.lease = NodeLease.of(node.system());
+        this.sharding = node.sharding();
+        this.lease = node.lease();
         this.eventLog = EventLog.of(node.system());
     }
 
     @Override
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
-        return node.entity(type, id);
+        return node.sharding().entity(type, id);
+    }
+
+    @Override
+    public void awaitMessagesDelivered(String consumerKey) {
+        new DeliveryBarrier(node, consumerKey, DeliveryBarrier.MAX_STALL).awaitAllDelivered();
     }
 
     @Override

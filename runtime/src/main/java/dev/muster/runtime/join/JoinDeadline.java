@@ -2,7 +2,6 @@ package dev.muster.runtime.join;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.RecordChallenge;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -12,7 +11,7 @@ import org.slf4j.Logger;
  * The deadline for joining a cluster. It starts with the first attempt and is shared by all retries. Not thread safe.
  */
 public final class JoinDeadline {
-    private static final Logger LOG = OneLineLogger.of(Node.class);
+    private static final Logger LOG = OneLineLogger.of(JoinDeadline.class);
 
     private final Duration timeout;
     private boolean isStarted;

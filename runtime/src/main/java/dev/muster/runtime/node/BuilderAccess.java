@@ -1,9 +1,8 @@
 package dev.muster.runtime.node;
 
 import dev.muster.runtime.Node;
-import dev.muster.runtime.view.ViewDeclarations;
 import java.util.Objects;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -14,24 +13,18 @@ import org.jspecify.annotations.Nullable;
 public final class BuilderAccess {
     private static volatile @Nullable Function<Node.Builder, NodeDeclarations> accessor;
 
-    private static volatile @Nullable BiConsumer<Node.Builder, NodeDeclarations> mutator;
+    private static volatile @Nullable Consumer<Node.Builder> viewDatabaseRemover;
 
     private BuilderAccess() {}
 
-    public static void install(
-            Function<Node.Builder, NodeDeclarations> getter, BiConsumer<Node.Builder, NodeDeclarations> setter) {
+    public static void install(Function<Node.Builder, NodeDeclarations> getter, Consumer<Node.Builder> remover) {
         accessor = getter;
-        mutator = setter;
+        viewDatabaseRemover = remover;
     }
 
     /** Reverses {@link Node.Builder#viewDatabase}, for a test that replaces the application's store. */
     public static void removeViewDatabase(Node.Builder builder) {
-        NodeDeclarations declarations = declarationsOf(builder);
-        Objects.requireNonNull(mutator)
-                .accept(
-                        builder,
-                        declarations.withViews(
-                                new ViewDeclarations(declarations.views().definitions(), null)));
+        Objects.requireNonNull(viewDatabaseRemover).accept(builder);
     }
 
     public static NodeDeclarations declarationsOf(Node.Builder builder) {

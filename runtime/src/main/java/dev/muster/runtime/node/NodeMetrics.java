@@ -11,13 +11,13 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
-import dev.muster.runtime.api.ApiMetrics;
+import dev.muster.runtime.feature.MetricList;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.join.NodeCertificates;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.runtime.view.ViewReport;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
@@ -37,19 +37,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
-/**
- * Collects one snapshot of a node's metrics. A name that ends in {@code _total} denotes a counter. Label values must
- * come from small sets, and never from entity ids.
- */
+/** Reads the metrics of a node and its features. */
 public final class NodeMetrics {
-    private final NodeComponents node;
-    private final List<Metric> metrics = new ArrayList<>();
+    private final NodeComponents components;
+    private final NodeServices node;
+    private final MetricList metrics = new MetricList(new ArrayList<>());
 
-    private NodeMetrics(NodeComponents node) {
-        this.node = node;
+    private NodeMetrics(NodeComponents components) {
+        this.components = components;
+        this.node = components.services();
     }
 
     /** Returns the current values. The start time is zero until the node is up. */
@@ -65,7 +62,7 @@ public final class NodeMetrics {
                 "muster_local_shards",
                 "Shards this node hosts.",
                 "type",
-                node.recorder().localShards());
+                components.recorder().localShards());
         add(
                 "muster_shard_moves_total",
                 "Shard moves that this node has started as the coordinator, to balance the cluster.",
@@ -84,43 +81,18 @@ public final class NodeMetrics {
                 "type",
                 node.sharding().stuckWorkflows());
         addRateLimitMetrics(RateLimitStats.of(node.system()));
-        add(
-                "muster_consumer_lag_seconds",
-                "How long the oldest unhandled event of a consumer on this node has been waiting.",
-                "consumer",
-                node.consumers().lagSecondsByConsumer());
-        add(
-                "muster_consumer_failing_shares",
-                "Shares of a consumer on this node that are stalled by a failure.",
-                "consumer",
-                node.consumers().failingSharesByConsumer());
-        add(
-                "muster_consumer_failures_total",
-                "Failed attempts of a consumer on this node to read or handle events.",
-                "consumer",
-                node.consumers().failureCountsByConsumer());
-        add(
-                "muster_consumer_skipped_events_total",
-                "Failing events that a consumer on this node was told to skip.",
-                "consumer",
-                node.consumers().skipCountsByConsumer());
-        add(
-                "muster_consumer_erasures_total",
-                "Erasures that a consumer on this node has handled.",
-                "consumer",
-                node.consumers().erasureCountsByConsumer());
-        addViewMetrics(node.views().reports());
+
         addJournalMetrics(JournalMetrics.of(node.system()));
         addJournalSize();
         add(
                 "muster_unfinished_erasures",
                 "Erasures that this node has tried and failed to finish.",
-                node.erasures().failedCount());
+                components.erasures().failedCount());
         addStoreFaults(StoreHealth.of(node.system()).faults());
         addReplicationMetrics(node.crdts().metrics(), node.crdts().handOverMetrics());
         addSubscriptionMetrics(SubscriptionCounts.read(node.system()));
-        addEventStreamMetrics(node.pages());
-        addApiMetrics(node.api().handler().map(ApiMetrics::of).orElseGet(ApiMetrics::none));
+        addEventStreamMetrics(components.pages());
+        components.hooks().metrics().forEach(source -> source.accept(metrics));
         MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
         SortedMap<String, Long> used = new TreeMap<>();
         used.put("heap", memory.getHeapMemoryUsage().getUsed());
@@ -129,8 +101,8 @@ public final class NodeMetrics {
         add(
                 "muster_start_seconds",
                 "How long the node took to start; 0 until it is up.",
-                toSeconds(node.startDuration().getNow(Duration.ZERO)));
-        return List.copyOf(metrics);
+                toSeconds(components.startDuration().getNow(Duration.ZERO)));
+        return List.copyOf(metrics.metrics());
     }
 
     private void addNodeMetrics() {
@@ -147,7 +119,7 @@ public final class NodeMetrics {
                 "muster_downing_decisions_total",
                 "Decisions by this node to down members.",
                 "ground",
-                node.recorder().decisionCounts());
+                components.recorder().decisionCounts());
         NodeCertificates.of(node.system())
                 .expiry()
                 .ifPresent(expiry -> add(
@@ -325,53 +297,6 @@ public final class NodeMetrics {
                 counters.held());
     }
 
-    private void addViewMetrics(List<ViewReport> views) {
-        add(
-                "muster_view_lag_seconds",
-                "How long the oldest change that is not in the rows of a view has been waiting.",
-                "view",
-                byView(views, view -> toSeconds(view.lag())));
-        add(
-                "muster_view_failed_entities",
-                "Entities whose row in a view could not be computed.",
-                "view",
-                byView(views, ViewReport::failedEntities));
-        add(
-                "muster_view_building",
-                "1 while this node knows that a view is being built and answers no queries.",
-                "view",
-                byView(views, view -> view.isBuilding() ? 1 : 0));
-        add(
-                "muster_view_worker",
-                "1 while this node runs the worker that keeps the rows of a view current.",
-                "view",
-                byView(views, view -> view.hasWorker() ? 1 : 0));
-        add(
-                "muster_view_worker_failing",
-                "1 while the worker of a view on this node is failing or cannot start.",
-                "view",
-                byView(views, view -> view.failure().isPresent() ? 1 : 0));
-        add(
-                "muster_view_written_rows_total",
-                "Rows that the worker of a view on this node has written or removed.",
-                "view",
-                byView(views, ViewReport::rowsWritten));
-        add(
-                "muster_view_failures_total",
-                "Failed attempts of this node to compute a row of a view.",
-                "view",
-                byView(views, ViewReport::failedAttempts));
-        add(
-                "muster_view_subscribers",
-                "Subscribers of the pages of a view on this node.",
-                "view",
-                byView(views, ViewReport::subscribers));
-    }
-
-    private static Map<String, Number> byView(List<ViewReport> views, Function<ViewReport, Number> value) {
-        return views.stream().collect(Collectors.toMap(view -> view.table().view(), value));
-    }
-
     private void addJournalMetrics(JournalMetrics metrics) {
         add("muster_journal_written_events_total", "Events stored and acknowledged.", metrics.writtenEvents());
         add("muster_journal_written_states_total", "States stored and acknowledged.", metrics.writtenStates());
@@ -449,25 +374,15 @@ public final class NodeMetrics {
                 pages.cutOffStreamCount());
     }
 
-    private void addApiMetrics(ApiMetrics api) {
-        add("muster_api_calls_total", "Responses of the HTTP API, by problem type.", "result", api.callsByResult());
-        add(
-                "muster_api_requests_in_progress",
-                "Calls to the HTTP API that have no response yet.",
-                api.requestsInProgress());
-    }
-
     private static double toSeconds(Duration duration) {
         return duration.toMillis() / 1000.0;
     }
 
     private void add(String name, String help, Number value) {
-        add(name, help, "", Map.of("", value));
+        metrics.add(name, help, value);
     }
 
     private void add(String name, String help, String label, Map<String, ? extends Number> values) {
-        SortedMap<String, Double> doubles = new TreeMap<>();
-        values.forEach((labelValue, value) -> doubles.put(labelValue, value.doubleValue()));
-        metrics.add(new Metric(name, help, label, doubles));
+        metrics.add(name, help, label, values);
     }
 }

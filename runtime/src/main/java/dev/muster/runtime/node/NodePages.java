@@ -1,18 +1,16 @@
 package dev.muster.runtime.node;
 
 import com.typesafe.config.Config;
-import dev.muster.crdt.Crdts;
-import dev.muster.membership.NodeLease;
-import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.api.RejectionStatuses;
 import dev.muster.runtime.console.ConsoleRoutes;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
+import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
-import dev.muster.runtime.shutdown.ResourceStack;
-import dev.muster.runtime.view.NodeViews;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.NodeRoutes;
 import dev.muster.runtime.web.Pages;
@@ -20,13 +18,11 @@ import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.StandardRoutes;
 import dev.muster.runtime.web.WebServer;
 import dev.muster.runtime.web.WebToken;
-import dev.muster.sharding.EntityType;
-import dev.muster.sharding.Sharding;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
-import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +30,10 @@ import org.jspecify.annotations.Nullable;
  * to both. The routes are built on first use. Thread safe.
  */
 public final class NodePages {
-    private final Sharding sharding;
-    private final Crdts crdts;
-    private final NodeLease lease;
-    private final List<EntityType<?>> types;
-    private final BiConsumer<Node, Routes> applicationRoutes;
+    private final NodeServices node;
+    private final NodeHooks hooks;
+    private final Consumer<Routes> applicationRoutes;
+    private final Supplier<List<Metric>> metrics;
     private final WebToken token;
     private final int maxStreams;
     private volatile @Nullable Routes routes;
@@ -51,17 +46,12 @@ public final class NodePages {
      * @throws StartFailure if the token file cannot be used, or the limit of streams is invalid
      */
     public NodePages(
-            Config config,
-            Sharding sharding,
-            Crdts crdts,
-            NodeLease lease,
-            List<EntityType<?>> types,
-            BiConsumer<Node, Routes> applicationRoutes) {
-        this.sharding = sharding;
-        this.crdts = crdts;
-        this.lease = lease;
-        this.types = types;
+            NodeServices node, NodeHooks hooks, Consumer<Routes> applicationRoutes, Supplier<List<Metric>> metrics) {
+        this.node = node;
+        this.hooks = hooks;
         this.applicationRoutes = applicationRoutes;
+        this.metrics = metrics;
+        Config config = node.system().settings().config();
         this.maxStreams = config.getInt("muster.web-max-streams");
         try {
             if (maxStreams < 1) {
@@ -73,12 +63,8 @@ public final class NodePages {
         }
     }
 
-    /** Starts the actor for admin queries from other members, and the built-in web server if it is enabled. */
-    public void start(Node node, NodeViews views, ResourceStack resources) throws IOException {
-        Set<String> hostedNames = sharding.localShards().keySet();
-        List<EntityType<?>> hosted =
-                types.stream().filter(type -> hostedNames.contains(type.name())).toList();
-        AdminRoutes.startQueryActor(node, sharding, lease, views, hosted, MusterVersion.current());
+    /** Starts the built-in web server if it is enabled. */
+    public void start() throws IOException {
         NodeSettings.Web settings = node.settings().web();
         if (settings.port() < 0) {
             return;
@@ -88,10 +74,11 @@ public final class NodePages {
                 settings.host(),
                 settings.port(),
                 settings.names(),
-                getOrCreateRoutes(node),
+                getOrCreateRoutes(),
                 tls == null ? null : tls::createEngine);
-        server = resources.add(started);
-        node.closeFirst(started::drain);
+        server = started;
+        hooks.closeLast().accept(started);
+        hooks.closeFirst().accept(started::drain);
     }
 
     public URI address() {
@@ -103,10 +90,10 @@ public final class NodePages {
         return started.address();
     }
 
-    public synchronized Pages getOrCreateEmbeddedPages(Node node) {
+    public synchronized Pages getOrCreateEmbeddedPages() {
         if (embedded == null) {
-            embedded = new Pages(getOrCreateRoutes(node), node.settings().web().names());
-            node.closeFirst(embedded);
+            embedded = new Pages(getOrCreateRoutes(), node.settings().web().names());
+            hooks.closeFirst().accept(embedded);
         }
         return embedded;
     }
@@ -130,16 +117,16 @@ public final class NodePages {
      * The first matching route wins, so the order matters: application routes cannot shadow the health routes, and
      * admin and console routes cannot shadow application routes.
      */
-    private synchronized Routes getOrCreateRoutes(Node node) {
+    private synchronized Routes getOrCreateRoutes() {
         Routes built = routes;
         if (built == null) {
             built = NodeRoutes.create(token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()))
                     .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
-            new StandardRoutes(node).addTo(forOperators);
-            applicationRoutes.accept(node, built);
-            new AdminRoutes(node, types).addTo(forOperators);
-            new ConsoleRoutes(node, sharding, crdts, lease, types).addTo(forOperators);
+            new StandardRoutes(node.system(), node.membership(), node.readiness(), metrics).addTo(forOperators);
+            applicationRoutes.accept(built);
+            new AdminRoutes(node, hooks).addTo(forOperators);
+            new ConsoleRoutes(node, hooks).addTo(forOperators);
             routes = built;
         }
         return built;

@@ -20,20 +20,24 @@ import dev.muster.persistence.store.OpenStores;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.api.ApiDefinition;
-import dev.muster.runtime.api.RejectionStatuses;
+import dev.muster.runtime.admin.AdminRoutes;
+import dev.muster.runtime.api.ApiFeature;
 import dev.muster.runtime.consumer.Consumers;
-import dev.muster.runtime.coordination.Coordination;
+import dev.muster.runtime.coordination.CoordinationFeature;
 import dev.muster.runtime.durable.JournalDurableLog;
 import dev.muster.runtime.durable.JournalHandOverPlace;
+import dev.muster.runtime.feature.NodeFeature;
+import dev.muster.runtime.feature.NodeHooks;
+import dev.muster.runtime.feature.NodeServices;
+import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.SharedJournalVerifier;
 import dev.muster.runtime.node.MusterVersion;
-import dev.muster.runtime.node.NodeApi;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
+import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.node.NodePages;
 import dev.muster.runtime.node.TimelineRecorder;
 import dev.muster.runtime.overload.RefusalWarnings;
@@ -44,8 +48,7 @@ import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.StoreReaders;
-import dev.muster.runtime.view.NodeViews;
-import dev.muster.runtime.view.ViewDeclarations;
+import dev.muster.runtime.view.ViewFeature;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
@@ -72,9 +75,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -102,7 +105,7 @@ public final class NodeStartup {
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
 
     private final StartupPlan plan;
-    private final ResourceStack resources;
+
     private final LostWritesGuard lostWrites;
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
@@ -110,23 +113,33 @@ public final class NodeStartup {
     /** Completes when the node has joined, and has the durable keys and the replicated data of the other members. */
     private final CompletableFuture<Void> mayHost = new CompletableFuture<>();
 
-    /** The application's declarations, with the stateful services that all attempts share. */
+    /**
+     * The application's declarations, with the features that all attempts share.
+     *
+     * @param node the node of the current attempt
+     */
     private record Application(
-            NodeDeclarations declarations, Consumers consumers, Coordination.@Nullable Setup coordination) {
+            NodeDeclarations declarations, List<NodeFeature> features, AtomicReference<@Nullable Node> node) {
         static Application of(NodeDeclarations declarations) {
+            AtomicReference<@Nullable Node> node = new AtomicReference<>();
             return new Application(
                     declarations,
-                    new Consumers(declarations.consumers()),
-                    declarations.hasCoordination() ? new Coordination.Setup() : null);
+                    List.of(
+                            new Consumers(declarations.consumers()),
+                            new CoordinationFeature(declarations.hasCoordination()),
+                            new ViewFeature(declarations.views()),
+                            new ApiFeature(declarations.apis(), () -> Objects.requireNonNull(node.get()))),
+                    node);
         }
 
-        /** Returns the declared entity types and those that implement consumers and coordination. */
+        Node currentNode() {
+            return Objects.requireNonNull(node.get());
+        }
+
+        /** Returns the declared entity types and those of the features. */
         RegisteredTypes entityTypes() {
             List<EntityType<?>> all = new ArrayList<>(RateLimitSetup.withLimiter(declarations.entityTypes()));
-            all.addAll(consumers.entityTypes());
-            if (coordination != null) {
-                all.addAll(coordination.entityTypes());
-            }
+            features.forEach(feature -> all.addAll(feature.entityTypes()));
             List<EntityType<?>> callOnly = new ArrayList<>(declarations.callOnlyTypes());
             if (!callOnly.isEmpty() && all.stream().allMatch(type -> type.type() == TopicEntity.class)) {
                 // Using topics must not turn a node that only calls into a host.
@@ -178,38 +191,28 @@ public final class NodeStartup {
                             declarations.tls(),
                             declarations.dataSource(),
                             application.entityTypes())
-                    .withViews(declarations.views());
-            ApiDefinition definition =
-                    ApiDefinition.create(declarations.apis(), uncheckedPlan.config(), uncheckedPlan.protocol());
-            NodeApi api = new NodeApi(definition);
-            Function<NodeComponents, Node> newNodeWithStatuses = components -> {
-                if (definition != null) {
-                    RejectionStatuses.install(definition, components.system());
-                }
-                return newNode.apply(components);
-            };
+                    .withFeatures(application.features());
             long beginNanos = System.nanoTime();
             StartupPlan plan = uncheckedPlan.runPreflightChecks();
             JoinDeadline deadline = new JoinDeadline(plan.settings().network().joinTimeout());
-            return deadline.retryWhileDissolved(
-                    () -> attemptStart(plan, application, api, newNodeWithStatuses, deadline, beginNanos));
+            return deadline.retryWhileDissolved(() -> attemptStart(plan, application, newNode, deadline, beginNanos));
         });
     }
 
     private static StartedNode attemptStart(
             StartupPlan plan,
             Application application,
-            NodeApi api,
             Function<NodeComponents, Node> newNode,
             JoinDeadline deadline,
             long beginNanos) {
         ResourceStack resources = new ResourceStack();
         LostWritesGuard lostWrites = new LostWritesGuard();
         try {
-            NodeStartup startup = new NodeStartup(plan, application, api, resources, lostWrites);
+            NodeStartup startup = new NodeStartup(plan, application, resources, lostWrites);
             NodeComponents components = startup.components;
             Node node = newNode.apply(components);
-            startup.run(node, deadline);
+            application.node().set(node);
+            startup.run(deadline);
             components.startDuration().complete(Duration.ofNanos(System.nanoTime() - beginNanos));
             return new StartedNode(node, components.shutdown(), lostWrites);
         } catch (Throwable e) {
@@ -226,17 +229,13 @@ public final class NodeStartup {
     }
 
     /**
-     * Opens every component except the web server. The order matters, because {@code resources} closes them in reverse.
+     * Opens every component except the features and the web server. The order matters, because {@code resources} closes them in reverse.
      */
     private NodeStartup(
-            StartupPlan plan,
-            Application application,
-            NodeApi api,
-            ResourceStack resources,
-            LostWritesGuard lostWrites) {
+            StartupPlan plan, Application application, ResourceStack resources, LostWritesGuard lostWrites) {
         this.plan = plan;
         this.lostWrites = lostWrites;
-        this.resources = resources;
+
         NodeSettings settings = plan.settings();
 
         ActorSystem<?> system =
@@ -275,37 +274,36 @@ public final class NodeStartup {
         recorder.start(system, membership, resources);
         resources.add(RefusalWarnings.start(system));
         NodeShutdown shutdown = new NodeShutdown(system, resources);
-        Coordination.Setup setup = application.coordination();
-        Coordination coordination = setup == null ? null : setup.attach(system, sharding);
-        NodePages pages = new NodePages(
-                system.settings().config(),
-                sharding,
-                crdts,
-                lease,
-                plan.types().all(),
-                application.declarations().routes());
-        ViewDeclarations views = application.declarations().views();
-        this.components = new NodeComponents(
+        NodeServices services = new NodeServices(
                 settings,
                 system,
                 membership,
                 lease,
                 crdts,
                 sharding,
-                application.consumers(),
-                resources.add(new NodeViews(
-                        system.classicSystem(),
-                        views.tables(plan.types().hosted(), plan.protocol()),
-                        plan.needsJournal(),
-                        views.database())),
-                resources.add(new ErasureJobs(system)),
-                coordination,
-                recorder,
+                plan.types().all(),
+                plan.needsJournal(),
                 new Readiness(),
+                recorder.timeline());
+        NodeHooks hooks = new NodeHooks(shutdown::closeFirst, resources::add);
+        NodePages pages = new NodePages(
+                services,
+                hooks,
+                routes -> application.declarations().routes().accept(application.currentNode(), routes),
+                this::readMetrics);
+        this.components = new NodeComponents(
+                services,
+                application.features(),
+                hooks,
+                resources.add(new ErasureJobs(system)),
+                recorder,
                 pages,
-                api,
                 shutdown,
                 new CompletableFuture<>());
+    }
+
+    private List<Metric> readMetrics() {
+        return NodeMetrics.read(components);
     }
 
     /** A store that is full, locked or damaged is so for every node, so moving shards would not help. */
@@ -347,28 +345,24 @@ public final class NodeStartup {
     }
 
     /** Puts the opened components into service and returns when the node is up. */
-    private void run(Node node, JoinDeadline deadline) {
-        ReadinessChecks.register(components, plan.needsJournal(), mayHost);
-        components.consumers().attach(node, components.sharding());
-        startWebServer(node);
-        components.api().start(node, resources);
+    private void run(JoinDeadline deadline) {
+        NodeServices services = components.services();
+        NodeHooks hooks = components.hooks();
+        ReadinessChecks.register(services, components.shutdown(), mayHost);
+        components.features().forEach(feature -> feature.open(services, hooks));
+        new AdminRoutes(services, hooks).startQueryActor(components.shutdown()::close, MusterVersion.current());
+        startWebServer();
         joinCluster(deadline);
-        components.api().open();
-        components.consumers().activateShares();
-        components
-                .views()
-                .start(
-                        components.membership(),
-                        plan.types().hosted().stream().map(EntityType::name).collect(Collectors.toSet()));
+        hooks.whenJoined().forEach(Runnable::run);
         if (plan.needsJournal()) {
             components.erasures().start();
         }
-        ApplicationStart.of(components.system()).onNodeStarted();
+        ApplicationStart.of(components.services().system()).onNodeStarted();
     }
 
-    private void startWebServer(Node node) {
+    private void startWebServer() {
         try {
-            components.pages().start(node, components.views(), resources);
+            components.pages().start();
         } catch (IOException e) {
             NodeSettings.Web web = plan.settings().web();
             throw StartupPlan.bindFailure("muster.web-port", web.host(), web.port(), e);
@@ -380,8 +374,8 @@ public final class NodeStartup {
      * after the join.
      */
     private void joinCluster(JoinDeadline deadline) {
-        ActorSystem<?> system = components.system();
-        Membership membership = components.membership();
+        ActorSystem<?> system = components.services().system();
+        Membership membership = components.services().membership();
         NodeId self = membership.self().node();
         CompletableFuture<Void> selfUp = new CompletableFuture<>();
         Consumer<MembershipEvent> listener = event -> {
@@ -410,7 +404,7 @@ public final class NodeStartup {
         } finally {
             subscription.close();
         }
-        CompletionStage<Void> received = components.crdts().received(CATCH_UP_TIMEOUT);
+        CompletionStage<Void> received = components.services().crdts().received(CATCH_UP_TIMEOUT);
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager
                 .readContract()
@@ -475,7 +469,9 @@ public final class NodeStartup {
      */
     private void awaitLease() {
         try {
-            lostWrites.guard(components.lease().granted()).get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            lostWrites
+                    .guard(components.services().lease().granted())
+                    .get(LEASE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
@@ -490,7 +486,10 @@ public final class NodeStartup {
     private void awaitDurableKeys() {
         try {
             lostWrites
-                    .guard(components.crdts().restored(plan.settings().network().joinTimeout()))
+                    .guard(components
+                            .services()
+                            .crdts()
+                            .restored(plan.settings().network().joinTimeout()))
                     .get();
         } catch (ExecutionException e) {
             throw new StartFailure(

@@ -4,8 +4,9 @@ import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
-import dev.muster.runtime.node.NodeComponents;
+import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.nio.file.Files;
@@ -23,7 +24,7 @@ final class ReadinessChecks {
      *
      * @param caughtUp completes when the node has the replicated data of the other members
      */
-    static void register(NodeComponents node, boolean needsJournal, CompletableFuture<Void> caughtUp) {
+    static void register(NodeServices node, NodeShutdown shutdown, CompletableFuture<Void> caughtUp) {
         Readiness readiness = node.readiness();
         ActorSystem<?> system = node.system();
         readiness.require("member-up", () -> checkMemberUp(system, node.membership()));
@@ -43,15 +44,12 @@ final class ReadinessChecks {
                 () -> caughtUp.isDone()
                         ? Optional.empty()
                         : Optional.of("this node has not yet received all replicated data from the other members"));
-        if (needsJournal) {
+        if (node.hasStore()) {
             readiness.require("journal-writable", () -> checkJournalWritable(system));
         }
-        if (!node.views().isEmpty()) {
-            readiness.require("views", node.views()::whyNotReady);
-        }
+
         readiness.require(
-                "staying",
-                () -> node.shutdown().hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());
+                "staying", () -> shutdown.hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());
     }
 
     private static Optional<String> checkMemberUp(ActorSystem<?> system, Membership membership) {

@@ -18,12 +18,11 @@ import dev.muster.runtime.config.OwnAddress;
 import dev.muster.runtime.config.PersistencePluginCheck;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.config.StoreSelection;
+import dev.muster.runtime.feature.NodeFeature;
 import dev.muster.runtime.join.DowningSettingValues;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.ProtocolExcerpt;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.runtime.view.TableName;
-import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
@@ -35,6 +34,7 @@ import dev.muster.sharding.bridge.startup.StoreChecks;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -154,15 +154,14 @@ public record StartupPlan(
     }
 
     /**
-     * Returns a plan whose node advertises its views to the other members.
+     * Returns a plan whose node advertises the roles of its features.
      *
-     * @throws StartFailure if it does not host the entity type of one
+     * @throws StartFailure if the declarations of one are invalid
      */
-    StartupPlan withViews(ViewDeclarations views) {
+    StartupPlan withFeatures(List<NodeFeature> features) {
         try {
-            List<String> roles = views.tables(types.hosted(), protocol).values().stream()
-                    .map(TableName::role)
-                    .toList();
+            List<String> roles = new ArrayList<>();
+            features.forEach(feature -> roles.addAll(feature.configure(config, types.hosted(), protocol)));
             return new StartupPlan(settings, NodeConfig.withRoles(config, roles), types, protocol, store, checkedStore);
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);

@@ -1,19 +1,17 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.Membership;
 import dev.muster.membership.downing.DecisionLogFormat;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
 import java.util.List;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The routes that every node serves: {@code /live}, {@code /ready}, {@code /metrics} and {@code /decisions}. */
-public final class StandardRoutes {
-    private final Node node;
-
-    public StandardRoutes(Node node) {
-        this.node = node;
-    }
-
+public record StandardRoutes(
+        ActorSystem<?> system, Membership membership, Readiness readiness, Supplier<List<Metric>> metrics) {
     /** Adds the routes. Call this first, so that no application route can shadow them. */
     public void addTo(Routes routes) {
         routes.quick("/live", request -> livenessResponse());
@@ -22,11 +20,11 @@ public final class StandardRoutes {
         routes.quick("/decisions", request -> WebResponse.of(200, "text/plain", formatDecisions()));
         routes.quick(
                 "/metrics",
-                request -> WebResponse.of(200, "text/plain; version=0.0.4", PrometheusText.of(node.metrics())));
+                request -> WebResponse.of(200, "text/plain; version=0.0.4", PrometheusText.of(metrics.get())));
     }
 
     private WebResponse livenessResponse() {
-        return node.system().whenTerminated().isCompleted()
+        return system.whenTerminated().isCompleted()
                 ? WebResponse.problem(503, "the actor system has stopped; restart the process")
                 : WebResponse.json("{\"status\":\"live\"}");
     }
@@ -34,7 +32,7 @@ public final class StandardRoutes {
     /** Reports the failing checks, except those in the comma-separated list {@code excluded}. */
     private WebResponse readinessResponse(String excluded) {
         List<String> excludedChecks = List.of(excluded.split(",", -1));
-        List<Readiness.Fault> faults = node.readiness().faults().stream()
+        List<Readiness.Fault> faults = readiness.faults().stream()
                 .filter(fault -> !excludedChecks.contains(fault.check()))
                 .toList();
         if (faults.isEmpty()) {
@@ -57,7 +55,7 @@ public final class StandardRoutes {
     /** Returns this node's downing decisions, one per line, in the format that {@code muster sbr replay} reads. */
     private String formatDecisions() {
         StringBuilder lines = new StringBuilder();
-        node.membership()
+        membership
                 .decisions()
                 .forEach(decision ->
                         lines.append(DecisionLogFormat.format(decision)).append('\n'));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.MembershipEvent;
 import dev.muster.runtime.admin.AdminViews;
+import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.timeline.Event;
 import java.time.Instant;
 import java.util.Collections;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.NodeAccess;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
@@ -141,8 +142,9 @@ class ConsumerIsolationTest {
 
             CompletionStage<Void> reset = node.consumer("doors").reset();
             assertThatIllegalStateException()
-                    .isThrownBy(
-                            () -> new DeliveryBarrier(node, "doors|Order", Duration.ofMillis(300)).awaitAllDelivered())
+                    .isThrownBy(() -> new DeliveryBarrier(
+                                    NodeAccess.components(node).services(), "doors|Order", Duration.ofMillis(300))
+                            .awaitAllDelivered())
                     .withMessageContainingAll("was not reset", "Door [order-");
             assertThat(reset).isNotDone();
             isOpen.set(true);

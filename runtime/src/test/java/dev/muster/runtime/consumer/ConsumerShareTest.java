@@ -77,7 +77,7 @@ class ConsumerShareTest {
 
     private void open(ConsumerDefinition<?> definition) {
         Consumers consumers = new Consumers(List.of(definition));
-        consumers.attach(node, NodeAccess.sharding(node));
+        consumers.attach(NodeAccess.components(node).services());
         ShareId shareId = new ShareId("mails|Order", Slices.of("Order|o1") * ShareId.SHARE_COUNT / Slices.COUNT);
         share = EntityKit.of(
                 () -> {

@@ -80,7 +80,8 @@ class ConsumerSkipTest {
             }
 
             awaitOutput(node, 1L, 8L);
-            assertThat(ConsumerAdmin.of(node).localStalledShares()).isEmpty();
+            assertThat(NodeAccess.components(node).feature(Consumers.class).localStalledShares())
+                    .isEmpty();
         }
     }
 
@@ -142,7 +143,9 @@ class ConsumerSkipTest {
 
             assertThat(skippedKeys(mails)).isEmpty();
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(ConsumerAdmin.of(node).localStalledShares())
+                    .untilAsserted(() -> assertThat(NodeAccess.components(node)
+                                    .feature(Consumers.class)
+                                    .localStalledShares())
                             .anySatisfy(stalled -> {
                                 assertThat(stalled.consumer()).isEqualTo("mails");
                                 assertThat(stalled.since()).isEqualTo(first.since());
@@ -165,7 +168,7 @@ class ConsumerSkipTest {
                                 ? new CompletableFuture<>()
                                 : CompletableFuture.completedFuture(null);
                     })));
-            consumers.attach(node, NodeAccess.sharding(node));
+            consumers.attach(NodeAccess.components(node).services());
             EntityKit<ConsumerShare> share = EntityKit.of(
                     () -> new ConsumerShare(consumers),
                     "mails|Order|" + SimulatedConsumerHost.shareIndexOf("Order|o1"));

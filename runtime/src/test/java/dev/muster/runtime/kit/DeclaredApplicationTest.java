@@ -7,7 +7,7 @@ import com.typesafe.config.Config;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.node.NodeDeclarations;
+import dev.muster.runtime.node.BuilderAccess;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -52,7 +52,9 @@ class DeclaredApplicationTest {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {classPath.toUri().toURL()}, original)) {
             thread.setContextClassLoader(loader);
-            return new DeclaredApplication(NodeDeclarations.empty().withSettings(builderSettings)).config();
+            return new DeclaredApplication(
+                            BuilderAccess.declarationsOf(Node.named("kit").settings(builderSettings)))
+                    .config();
         } finally {
             thread.setContextClassLoader(original);
         }

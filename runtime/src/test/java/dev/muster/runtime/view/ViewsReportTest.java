@@ -1,4 +1,4 @@
-package dev.muster.runtime.console;
+package dev.muster.runtime.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,14 +1,9 @@
-package dev.muster.runtime.admin;
+package dev.muster.runtime.consumer;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.runtime.Node;
-import dev.muster.runtime.consumer.ConsumerAdmin;
-import dev.muster.runtime.consumer.ConsumerOverview;
-import dev.muster.runtime.consumer.EventConsumer;
-import dev.muster.runtime.consumer.EventRef;
-import dev.muster.runtime.consumer.SkippedEvent;
-import dev.muster.runtime.consumer.StalledShare;
+import dev.muster.runtime.admin.AdminRequestException;
+import dev.muster.runtime.admin.QueryParameters;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestRejected;
@@ -31,7 +26,7 @@ final class ConsumerEndpoints {
     private static final Logger LOG = OneLineLogger.of(ConsumerEndpoints.class);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
 
-    private final Node node;
+    private final Consumers consumers;
 
     record ConsumerList(List<ConsumerRow> rows) {}
 
@@ -66,15 +61,17 @@ final class ConsumerEndpoints {
 
     record SkipResult(String name, String id, long sequenceNr, boolean alreadySkipped) {}
 
-    ConsumerEndpoints(Node node) {
-        this.node = node;
+    ConsumerEndpoints(Consumers consumers) {
+        this.consumers = consumers;
     }
 
     ConsumerList listConsumers(WebRequest request) {
-        ConsumerAdmin admin = ConsumerAdmin.of(node);
-        List<String> names = request.query("name").isPresent() ? List.of(requireName(request)) : admin.names();
+
+        List<String> names = request.query("name").isPresent() ? List.of(requireName(request)) : consumers.names();
         List<CompletionStage<ConsumerOverview>> queries = names.stream()
-                .map(name -> admin.queryOverview(name, QUERY_TIMEOUT))
+                .map(consumers::requireConsumer)
+                .map(consumer -> consumer.collectAvailableReports(QUERY_TIMEOUT)
+                        .thenApply(reports -> ConsumerOverview.combine(consumer, reports)))
                 .toList();
         return new ConsumerList(queries.stream()
                 .map(query -> toRow(query.toCompletableFuture().join()))
@@ -102,7 +99,7 @@ final class ConsumerEndpoints {
             throw new IllegalArgumentException("sequenceNr must be a positive integer, was " + number);
         }
         long sequenceNr = Long.parseLong(number);
-        boolean isNew = await("skip", name, node.consumer(name).skip(id, sequenceNr));
+        boolean isNew = await("skip", name, consumers.getConsumer(name).skip(id, sequenceNr));
         return new SkipResult(name, id, sequenceNr, !isNew);
     }
 
@@ -110,13 +107,13 @@ final class ConsumerEndpoints {
     private String control(WebRequest request, String action, Function<EventConsumer, CompletionStage<Void>> command) {
         String name = requireName(request);
         LOG.info("An operator requested a {} of the consumer [{}]", action, name);
-        await(action, name, command.apply(node.consumer(name)).thenApply(done -> true));
+        await(action, name, command.apply(consumers.getConsumer(name)).thenApply(done -> true));
         return name;
     }
 
     private String requireName(WebRequest request) {
         String name = QueryParameters.requireString(request, "name");
-        List<String> names = ConsumerAdmin.of(node).names();
+        List<String> names = consumers.names();
         if (!names.contains(name)) {
             throw new IllegalArgumentException("this node has no consumer [" + name + "]; it has " + names);
         }

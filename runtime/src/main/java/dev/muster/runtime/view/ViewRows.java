@@ -1,10 +1,9 @@
-package dev.muster.runtime.admin;
+package dev.muster.runtime.view;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.ViewStatus;
-import dev.muster.runtime.view.NodeViews;
-import dev.muster.runtime.view.ViewReport;
+import dev.muster.runtime.admin.AdminJson;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +68,7 @@ final class ViewRows {
                 report.buildingFor().toMillis(),
                 report.lag().toMillis(),
                 report.failedEntities(),
-                MemberQueryHandler.abbreviateReason(report.failure().orElse("")));
+                AdminJson.abbreviateReason(report.failure().orElse("")));
     }
 
     private static List<? extends Record> toFailureRows(ViewStatus status) {

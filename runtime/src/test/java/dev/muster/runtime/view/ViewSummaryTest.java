@@ -1,10 +1,11 @@
-package dev.muster.runtime.admin;
+package dev.muster.runtime.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.muster.runtime.admin.ViewRows.MemberView;
+import dev.muster.runtime.admin.AdminJson;
+import dev.muster.runtime.view.ViewRows.MemberView;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

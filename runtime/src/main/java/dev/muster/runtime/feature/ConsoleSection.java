@@ -1,10 +1,10 @@
-package dev.muster.runtime.console;
+package dev.muster.runtime.feature;
 
 /**
  * One top-level section of the console's JSON document. Implementations are records whose component names are the JSON
  * field names. Every list in a section is bounded, regardless of the size of the cluster.
  */
-interface ConsoleSection {
+public interface ConsoleSection {
     /** The number of characters to which user-supplied text is truncated. */
     int MAX_TEXT_LENGTH = 200;
 

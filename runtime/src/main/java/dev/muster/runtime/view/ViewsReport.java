@@ -1,6 +1,7 @@
-package dev.muster.runtime.console;
+package dev.muster.runtime.view;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.runtime.feature.ConsoleSection;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,17 +1,20 @@
-package dev.muster.runtime.admin;
+package dev.muster.runtime.view;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.muster.runtime.Node;
+import dev.muster.runtime.admin.AdminJson;
+import dev.muster.runtime.admin.AdminRequestException;
+import dev.muster.runtime.admin.MemberQueryClient;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
-import dev.muster.runtime.view.TableName;
+import dev.muster.runtime.admin.QueryParameters;
 import dev.muster.runtime.web.WebRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Implements the admin routes of views. They query the members that declare views, so this node need not declare any,
@@ -36,8 +39,8 @@ final class ViewEndpoints {
 
     record RebuildResult(String name, List<String> definitions, List<MissingMember> missing) {}
 
-    ViewEndpoints(Node node) {
-        this.queryClient = new MemberQueryClient(node.system());
+    ViewEndpoints(ActorSystem<?> system) {
+        this.queryClient = new MemberQueryClient(system);
     }
 
     ViewList listViews() {
@@ -45,8 +48,7 @@ final class ViewEndpoints {
     }
 
     /** Returns the views that need attention, without waiting again for members that have just failed to reply. */
-    List<ViewProblems> findProblems(List<MissingMember> missing) {
-        Set<String> skipped = missing.stream().map(MissingMember::member).collect(Collectors.toSet());
+    List<ViewProblems> findProblems(Set<String> skipped) {
         return listViewsExcept(skipped).rows().stream()
                 .filter(view -> !view.problems().isEmpty())
                 .map(view -> new ViewProblems(view.name(), view.problems()))

@@ -1,4 +1,4 @@
-package dev.muster.runtime.admin;
+package dev.muster.runtime.view;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
