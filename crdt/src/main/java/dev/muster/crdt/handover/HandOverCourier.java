@@ -3,6 +3,7 @@ package dev.muster.crdt.handover;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
@@ -44,10 +45,20 @@ public final class HandOverCourier implements AutoCloseable {
     private final NodeThreads threads;
     private final Executor executor;
     private final Set<String> reportedProblems = ConcurrentHashMap.newKeySet();
+
+    @GuardedBy("this")
     private @Nullable ScheduledTask nextLook;
+
+    @GuardedBy("this")
     private int lookCount;
+
+    @GuardedBy("this")
     private int remainingLooks;
+
+    @GuardedBy("this")
     private boolean isUp;
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.crdt.presence;
 
 import dev.muster.crdt.Presence;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.Map;
 
 /** A presence session that joined on this node. */
@@ -8,10 +9,10 @@ final class LocalSession implements Presence.Session {
     private final PresenceTopic topic;
     private final PresenceTimers timers;
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private PresenceElement element;
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private boolean isClosed;
 
     private volatile long lastRenewedNanos;

@@ -1,5 +1,6 @@
 package dev.muster.crdt.presence;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +16,8 @@ final class PresenceTimers {
     private final Runnable onScheduled;
     private final long startNanos;
 
-    /** Ordered by due time. Guarded by this. */
+    /** Ordered by due time. */
+    @GuardedBy("this")
     private final PriorityQueue<Timer> queue = new PriorityQueue<>(Comparator.comparingLong(Timer::atNanos));
 
     private record Timer(long atNanos, Runnable action) {}

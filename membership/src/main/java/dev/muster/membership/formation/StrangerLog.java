@@ -2,6 +2,7 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -11,7 +12,10 @@ public final class StrangerLog {
     private static final Logger LOG = OneLineLogger.of(StrangerLog.class);
     private static final int MAX_ENTRIES = 1_000;
 
+    @GuardedBy("this")
     private final Set<ContactPoint> addresses = new HashSet<>();
+
+    @GuardedBy("this")
     private final Set<Long> clusters = new HashSet<>();
 
     /** Warns about the node at {@code address}, unless that has been done. */

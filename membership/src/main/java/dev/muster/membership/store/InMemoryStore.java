@@ -1,5 +1,6 @@
 package dev.muster.membership.store;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
@@ -24,7 +25,10 @@ public final class InMemoryStore implements Store {
 
     private final InstantSource clock;
     private final Conflicts conflicts;
+
+    @GuardedBy("this")
     private final Map<String, Data> byId = new HashMap<>();
+
     private long lastOrdinal;
     private boolean checksFences = true;
 

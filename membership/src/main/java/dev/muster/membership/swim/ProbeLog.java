@@ -1,6 +1,7 @@
 package dev.muster.membership.swim;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -30,9 +31,15 @@ public final class ProbeLog {
      */
     public record Entry(long number, Kind kind, NodeId peer) {}
 
+    @GuardedBy("this")
     private final Deque<Entry> entries = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long lastNumber;
+
+    @GuardedBy("this")
     private long lastReadNanos;
+
     private volatile boolean isRecording;
 
     /** Returns the entries, oldest first, and keeps recording. */
@@ -69,6 +76,7 @@ public final class ProbeLog {
         }
     }
 
+    @GuardedBy("this")
     private void stopIfUnread(long nowNanos) {
         if (nowNanos - lastReadNanos >= RECORDING_NANOS) {
             isRecording = false;

@@ -3,6 +3,7 @@ package dev.muster.membership.swim;
 import com.typesafe.config.Config;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.phi.AccrualDetector;
 import dev.muster.membership.phi.AccrualSettings;
 import dev.muster.membership.swim.SwimOutput.Link;
@@ -68,11 +69,22 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
     private final AccrualDetector heartbeats;
     private volatile @Nullable SwimAccess swim;
     private volatile @Nullable ContactPoint address;
+
+    @GuardedBy("this")
     private boolean isPhiAboveThreshold;
+
+    @GuardedBy("this")
     private boolean isLinkFailureReported;
+
+    @GuardedBy("this")
     private boolean wasLastPollLate;
+
     private @Nullable NodeId monitoredNode;
+
+    @GuardedBy("this")
     private long aboveThresholdSinceNanos;
+
+    @GuardedBy("this")
     private long lastPollNanos;
 
     /**
@@ -177,6 +189,7 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
      * Updates the link state and returns whether φ has been at or above the threshold for the grace period. A reported
      * failure persists until a heartbeat arrives, because a change in SWIM's state does not repair the link.
      */
+    @GuardedBy("this")
     private boolean checkLinkFailed(long nowNanos, long gracePeriodNanos) {
         boolean hasJustStalled = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS && !wasLastPollLate;
         wasLastPollLate = nowNanos - lastPollNanos > MAX_POLL_GAP_NANOS;

@@ -1,6 +1,7 @@
 package dev.muster.membership.threads;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.security.PrivilegedAction;
 import java.time.Duration;
 import java.util.Collections;
@@ -81,6 +82,8 @@ public final class NodeThreads implements Extension, AutoCloseable {
 
     private final NodeTimer timer;
     private final Executor timerTasks;
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     private NodeThreads(String name, @Nullable ClassLoader classLoader) {

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
@@ -44,6 +45,7 @@ final class CassandraEntityJournal implements EntityJournal {
     private final WriteClock writeClock;
 
     /** Opened on first use, which requires a reachable store, and again after a failure. */
+    @GuardedBy("this")
     private @Nullable CompletableFuture<FencedLog> openedLog;
 
     /**

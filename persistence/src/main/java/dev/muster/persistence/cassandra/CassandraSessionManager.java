@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
@@ -39,8 +40,10 @@ final class CassandraSessionManager {
      * The current driver session, which may still be opening; null before the first use. Guarded by this, as is
      * {@link #isClosed}.
      */
+    @GuardedBy("this")
     private @Nullable CompletableFuture<OpenSession> current;
 
+    @GuardedBy("this")
     private boolean isClosed;
 
     /** Why the last attempt to open a session failed, until one succeeds or the old session works again. */

@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.cassandra.FencedLog.Head;
@@ -62,6 +63,8 @@ final class FencedLog {
     private final GenerationSearch generations;
     private final long generationSpan;
     private final ErasureMarks erasureMarks;
+
+    @GuardedBy("this")
     private CompletableFuture<?> lastOperation = completedFuture(true);
     /** The cached state of the last partition. It is updated by only one operation at a time. */
     private volatile Tail tail = Tail.NEW;

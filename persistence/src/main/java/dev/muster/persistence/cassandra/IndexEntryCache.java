@@ -1,5 +1,6 @@
 package dev.muster.persistence.cassandra;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import java.util.Iterator;
@@ -30,7 +31,11 @@ final class IndexEntryCache {
     }
 
     private final Function<Key, CompletableFuture<List<IndexEntry>>> query;
+
+    @GuardedBy("this")
     private final Map<Key, CacheEntry> oldestFirst = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private long totalWeight;
 
     IndexEntryCache(Function<Key, CompletableFuture<List<IndexEntry>>> query) {

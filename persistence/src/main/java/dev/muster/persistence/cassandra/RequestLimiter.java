@@ -1,5 +1,6 @@
 package dev.muster.persistence.cassandra;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -11,8 +12,12 @@ import java.util.function.Supplier;
  * its users. Thread safe.
  */
 final class RequestLimiter {
+    @GuardedBy("this")
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
+
     private final Executor executor;
+
+    @GuardedBy("this")
     private int availablePermits;
 
     RequestLimiter(int maxInFlight, Executor executor) {

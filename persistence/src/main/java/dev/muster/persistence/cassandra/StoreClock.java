@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.index.AsyncClock;
@@ -54,7 +55,11 @@ final class StoreClock implements AsyncClock, Extension {
 
     private volatile boolean isMeasured;
     private volatile long measuredNanos;
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> measurement = completedFuture(true);
+
+    @GuardedBy("this")
     private boolean isSkewReported;
 
     /** How far the node's wall clock is ahead of one server, give or take {@code errorMillis}. */

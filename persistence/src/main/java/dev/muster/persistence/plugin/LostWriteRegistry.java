@@ -2,6 +2,7 @@ package dev.muster.persistence.plugin;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import java.util.HashSet;
@@ -35,7 +36,11 @@ public final class LostWriteRegistry implements Extension {
     private static final int MAX_TRACKED_LOSSES = 10_000;
 
     private final Set<String> accepted;
+
+    @GuardedBy("this")
     private final Map<String, LostWritesException> lossesById = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Set<String> loggedAsAccepted = new HashSet<>();
 
     private LostWriteRegistry(ExtendedActorSystem system) {

@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.store.ClosePolling;
 import dev.muster.persistence.store.CommitNotices;
@@ -64,6 +65,8 @@ final class LogMaintainer {
     private final CommitNotices notices;
     private final LogStallDetector stalls;
     private final ClosePolling closePolling = new ClosePolling(System::nanoTime);
+
+    @GuardedBy("this")
     private final List<Waiter> waiters = new ArrayList<>();
 
     /** The logs that may have grown since their last poll. A reader that waits for one makes the next poll urgent. */
@@ -72,10 +75,14 @@ final class LogMaintainer {
     private final AtomicLong sweepCredit = new AtomicLong();
     private final AtomicBoolean isSweeping = new AtomicBoolean();
     private Map<String, Long> lastPositions = Map.of();
+
+    @GuardedBy("this")
     private boolean isPolling;
+
     private long lastPollNanos = System.nanoTime();
 
     /** When the next poll is due, or null if none is scheduled. Timers that were set for another time do nothing. */
+    @GuardedBy("this")
     private @Nullable Long nextPollNanos;
 
     LogMaintainer(Database database, CommitNotices notices) {
@@ -176,6 +183,7 @@ final class LogMaintainer {
         schedulePollAfter(waiters.isEmpty() ? IDLE_POLL_INTERVAL : whileWaiting);
     }
 
+    @GuardedBy("this")
     private void schedulePollAfter(Duration interval) {
         long dueNanos = lastPollNanos + interval.toNanos();
         if (!isPolling && (nextPollNanos == null || dueNanos - nextPollNanos < 0)) {

@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
@@ -41,13 +42,28 @@ final class LogStallDetector {
     private final Database database;
     private final long checksUntilStalled;
 
+    @GuardedBy("this")
     private long lastProgressNanos = System.nanoTime();
+
+    @GuardedBy("this")
     private long checksWithoutProgress;
+
+    @GuardedBy("this")
     private long checksWithoutOtherFault;
+
+    @GuardedBy("this")
     private long lastPosition = UNKNOWN;
+
+    @GuardedBy("this")
     private @Nullable Throwable pollFailure;
+
+    @GuardedBy("this")
     private boolean hasBacklog;
+
+    @GuardedBy("this")
     private boolean isQuerying;
+
+    @GuardedBy("this")
     private @Nullable StoreFault fault;
 
     LogStallDetector(Database database) {
@@ -139,6 +155,7 @@ final class LogStallDetector {
         }
     }
 
+    @GuardedBy("this")
     private void onProgress(long position) {
         lastPosition = position;
         lastProgressNanos = System.nanoTime();
@@ -149,6 +166,7 @@ final class LogStallDetector {
         }
     }
 
+    @GuardedBy("this")
     private String describeStall(List<String> lockHolders) {
         String stalled =
                 "The event log in " + database.settings().describe() + " is stalled, so consumers get no new events. ";

@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
 import java.util.ArrayList;
@@ -33,6 +34,8 @@ final class TailReaders {
     private record Place(String entityType, EventOffset offset) {}
 
     private final StoreContext context;
+
+    @GuardedBy("this")
     private final Map<Place, List<Reader>> groups = new HashMap<>();
 
     TailReaders(StoreContext context) {

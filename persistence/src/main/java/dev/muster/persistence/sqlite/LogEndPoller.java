@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.store.ClosePolling;
 import dev.muster.persistence.store.CommitNotices;
 import java.time.Duration;
@@ -25,12 +26,20 @@ final class LogEndPoller {
     private final ClosePolling closePolling;
     private final LongSupplier nanoClock;
     private final BiConsumer<Duration, Runnable> timer;
+
+    @GuardedBy("this")
     private final List<Waiter> waiters = new ArrayList<>();
+
+    @GuardedBy("this")
     private long highestOrdinal;
+
     private long lastPollNanos;
+
+    @GuardedBy("this")
     private boolean isPolling;
 
     /** When the next poll is due, or null if none is scheduled. Timers that were set for another time do nothing. */
+    @GuardedBy("this")
     private @Nullable Long nextPollNanos;
 
     private LogEndPoller(

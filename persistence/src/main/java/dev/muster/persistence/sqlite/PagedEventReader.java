@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.sqlite.EventTable.ReplayRange;
 import java.sql.SQLException;
@@ -33,8 +34,10 @@ final class PagedEventReader {
     private static final int MAX_WAYPOINTS = 50_000;
 
     /** By persistence id, least recently used first. */
+    @GuardedBy("this")
     private final Map<String, Waypoints> cache = new LinkedHashMap<>(16, 0.75f, true);
 
+    @GuardedBy("this")
     private int waypointCount;
 
     private record Waypoints(long generation, NavigableMap<Long, Long> ordinalsBySequenceNr) {}

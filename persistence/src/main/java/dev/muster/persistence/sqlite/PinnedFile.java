@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.StoreFault;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,6 +31,7 @@ final class PinnedFile implements AutoCloseable {
      */
     private volatile List<TrackedFile> trackedFiles = List.of();
 
+    @GuardedBy("this")
     private @Nullable JournalConnection pinningConnection;
 
     /** The path of one of the journal's files, and the identity (inode) that the file had when it was first opened. */

@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.sqlite.EventTable.ReplayRange;
 import java.sql.SQLException;
 import java.util.Collections;
@@ -20,9 +21,12 @@ final class ResumableReplay {
     private static final long WAYPOINT_SPACING = 2048;
 
     private final Serialization serialization;
+
+    @GuardedBy("this")
     private boolean hasRead;
 
     /** Ordinals by sequence number. Null before the second read. */
+    @GuardedBy("this")
     private @Nullable NavigableMap<Long, Long> waypoints;
 
     private long deliveredCount;

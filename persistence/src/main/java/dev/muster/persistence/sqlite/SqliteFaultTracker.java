@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreFault.Kind;
 import java.sql.SQLException;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the current fault of a journal file, based on the outcome of the latest operation. Thread safe. */
 final class SqliteFaultTracker {
+    @GuardedBy("this")
     private @Nullable StoreFault fault;
 
     synchronized Optional<StoreFault> fault() {

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import java.sql.SQLException;
@@ -26,11 +27,14 @@ final class SqliteReaderPool implements AutoCloseable {
     private final PinnedFile file;
     private final SqliteFaultTracker faultTracker;
     private final ThreadPoolExecutor threads;
+
+    @GuardedBy("idleConnections")
     private final Deque<JournalConnection> idleConnections = new ArrayDeque<>();
     /**
      * Whether the pool is closed, in which case a read that finishes late closes its connection instead of returning
      * it. Guarded by {@link #idleConnections}.
      */
+    @GuardedBy("idleConnections")
     private boolean isClosed;
 
     SqliteReaderPool(SqliteSettings settings, PinnedFile file, SqliteFaultTracker faultTracker, NodeThreads owner) {

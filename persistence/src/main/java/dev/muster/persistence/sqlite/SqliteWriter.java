@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -43,6 +44,8 @@ final class SqliteWriter implements AutoCloseable {
     private final WalCheckpointer checkpointer;
     private final BlockingQueue<WriteTask<?>> queue;
     private final Thread thread;
+
+    @GuardedBy("this")
     private boolean isClosed;
     /** The write connection, or null until the next transaction opens one. Accessed only by the writer thread. */
     private @Nullable JournalConnection connection;

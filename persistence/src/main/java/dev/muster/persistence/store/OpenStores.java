@@ -1,5 +1,6 @@
 package dev.muster.persistence.store;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,8 @@ public final class OpenStores implements Extension {
     private static final String PROBE_ID = "muster:probe";
 
     private final ExtendedActorSystem system;
+
+    @GuardedBy("this")
     private final Map<Class<?>, DatabaseStore> stores = new HashMap<>();
 
     private OpenStores(ExtendedActorSystem system) {

@@ -1,5 +1,6 @@
 package dev.muster.persistence.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
 import java.util.ArrayDeque;
@@ -20,8 +21,14 @@ public final class CallLimiter {
     private final String kind;
     private final int maxRunning;
     private final NodeThreads threads;
+
+    @GuardedBy("this")
     private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private int running;
+
+    @GuardedBy("this")
     private boolean isStarting;
 
     /** Starts work without blocking. The work should end by itself at the deadline, a {@link System#nanoTime}. */

@@ -2,6 +2,7 @@ package dev.muster.persistence.view;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
@@ -32,9 +33,17 @@ public final class EventFeed extends SteppingFeed {
     private record Item(Change change, EventOffset offset) {}
 
     private final SharedKillSwitch killSwitch = KillSwitches.shared("changes");
+
+    @GuardedBy("this")
     private final Deque<Item> buffer = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> hasNews = new CompletableFuture<>();
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> hasRoom = new CompletableFuture<>();
+
+    @GuardedBy("this")
     private @Nullable Throwable failure;
 
     private EventFeed(ActorSystem system) {

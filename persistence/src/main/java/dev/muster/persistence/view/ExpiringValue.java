@@ -1,5 +1,6 @@
 package dev.muster.persistence.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -16,7 +17,11 @@ public final class ExpiringValue<T> {
     private final long maxAgeNanos;
     private final LongSupplier nanoClock;
     private final Supplier<CompletableFuture<T>> load;
+
+    @GuardedBy("this")
     private @Nullable Query<T> answered;
+
+    @GuardedBy("this")
     private @Nullable Query<T> newest;
 
     public ExpiringValue(Duration maxAge, LongSupplier nanoClock, Supplier<CompletableFuture<T>> load) {

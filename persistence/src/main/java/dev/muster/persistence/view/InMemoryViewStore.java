@@ -2,6 +2,7 @@ package dev.muster.persistence.view;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -19,7 +20,9 @@ import java.util.stream.Stream;
 public final class InMemoryViewStore implements ViewStore {
     private static final Comparator<byte[]> KEY_ORDER = Arrays::compareUnsigned;
 
+    @GuardedBy("this")
     private final Map<Long, Contents> tables = new LinkedHashMap<>();
+
     private long lastTableId;
 
     private static final class Contents {

@@ -1,5 +1,6 @@
 package dev.muster.persistence.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.view.ChangeLog.Batch;
 import java.util.Optional;
@@ -9,7 +10,11 @@ import java.util.concurrent.Executor;
 /** A feed that repeats a step until that yields a batch. Steps never overlap. Thread safe. */
 public abstract class SteppingFeed implements ChangeLog.Feed {
     private final Executor executor;
+
+    @GuardedBy("this")
     private CompletableFuture<Batch> pending = new CompletableFuture<>();
+
+    @GuardedBy("this")
     private boolean isCanceled;
 
     /** The executor runs the steps and the caller's callbacks, which keeps both off the store's threads. */

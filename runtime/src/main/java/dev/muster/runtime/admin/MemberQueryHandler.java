@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
@@ -40,7 +41,8 @@ final class MemberQueryHandler {
     private final List<EntityType<?>> types;
     private final String version;
 
-    /** The most recent downing decisions, newest first. Guarded by its own monitor. */
+    /** The most recent downing decisions, newest first. */
+    @GuardedBy("decisions")
     private final Deque<TimedDecisionRow> decisions = new ArrayDeque<>();
 
     record StatusRow(

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 final class Admission {
     private final int maxRequests;
 
+    @GuardedBy("this")
     private @Nullable String closedReason = "This node is starting.";
+
+    @GuardedBy("this")
     private int requests;
 
     Admission(ApiSettings settings) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import com.fasterxml.jackson.databind.util.RawValue;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.feature.ConsoleSection;
 import java.lang.management.ManagementFactory;
@@ -20,7 +21,11 @@ final class ConsoleSnapshotCache {
     private static final long MIN_REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final SortedMap<String, CpuBudgetedCache<JsonVariants>> sections = new TreeMap<>();
+
+    @GuardedBy("this")
     private @Nullable JsonVariants cached;
+
+    @GuardedBy("this")
     private long cachedAtNanos;
 
     /** One JSON value in two variants: without and with user data. */

@@ -1,5 +1,6 @@
 package dev.muster.runtime.console;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.admin.AdminJson;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,8 +16,13 @@ final class PictureCache {
 
     private final Supplier<MembershipPicture> membership;
     private final Map<String, CpuBudgetedCache<String>> ringsByType = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<String, String> documentsByType = new HashMap<>();
+
     private String membershipJson = "";
+
+    @GuardedBy("this")
     private long capturedNanos = System.nanoTime() - MAX_AGE_NANOS;
 
     PictureCache(Supplier<MembershipPicture> membership, Map<String, Supplier<RingPicture>> ringsByType) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -25,11 +26,23 @@ final class BatchControl {
     private final BooleanSupplier shouldStop;
     private final Duration timeLimit;
     private final BooleanSupplier isStale;
+
+    @GuardedBy("this")
     private int highestIndex;
+
+    @GuardedBy("this")
     private @Nullable EntityEvent<?> currentEvent;
+
+    @GuardedBy("this")
     private @Nullable Thread callingThread;
+
+    @GuardedBy("this")
     private @Nullable CompletableFuture<?> awaitedStage;
+
+    @GuardedBy("this")
     private @Nullable TimeoutException timeout;
+
+    @GuardedBy("this")
     private @Nullable Runnable timeoutHook;
 
     BatchControl(BooleanSupplier shouldStop) {

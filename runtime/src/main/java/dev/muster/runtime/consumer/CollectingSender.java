@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
@@ -20,6 +21,8 @@ final class CollectingSender<M> implements Sender {
 
     private final Converter<M> converter;
     private final List<M> messages = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     private CollectingSender(Converter<M> converter) {

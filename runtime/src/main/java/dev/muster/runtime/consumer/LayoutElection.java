@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.Wire;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,11 @@ final class LayoutElection {
     }
 
     private final boolean keepsRollback;
+
+    @GuardedBy("this")
     private boolean isOffsetKnown;
+
+    @GuardedBy("this")
     private @Nullable ShareLayout layout;
 
     LayoutElection(boolean keepsRollback) {

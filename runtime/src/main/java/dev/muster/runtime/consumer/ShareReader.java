@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.ConsumerLog;
@@ -67,6 +68,8 @@ final class ShareReader<V> {
 
     private volatile BatchControl control = new BatchControl(this::shouldStop);
     private volatile CompletionStage<?> inProgress;
+
+    @GuardedBy("this")
     private @Nullable EventFeed feed;
 
     /**

@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Overloaded;
@@ -33,6 +34,8 @@ public final class Coordination {
     private final LockClient client;
     private final Locks locks;
     private final Cells cells;
+
+    @GuardedBy("this")
     private final Map<String, Leadership> leaderships = new HashMap<>();
 
     /**

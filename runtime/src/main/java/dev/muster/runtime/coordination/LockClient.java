@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
@@ -30,8 +31,11 @@ final class LockClient {
 
     private final CoordinationHost host;
     private final long selfUid;
+
+    @GuardedBy("this")
     private final Map<String, LockSession> sessions = new HashMap<>();
     /** One counter for all locks, so that versions keep increasing after a session is dropped. */
+    @GuardedBy("this")
     private long version;
 
     private volatile boolean isStopping;
@@ -183,6 +187,7 @@ final class LockClient {
         sessions.values().forEach(session -> session.tickets.values().forEach(ticket -> ticket.complete(0)));
     }
 
+    @GuardedBy("this")
     private void applyOutputs(LockSession session, List<NodeClaims.Output> outputs) {
         for (NodeClaims.Output output : outputs) {
             if (output instanceof NodeClaims.SendRequest request) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -15,6 +16,7 @@ final class LockMembership {
     /** Evicting an entry is harmless, because the termination is detected again when needed. */
     private static final int MAX_TERMINATED_NODES = 10_000;
 
+    @GuardedBy("this")
     private final Set<Long> terminatedUids = new LinkedHashSet<>();
     /** The ids of the lock entities on this node that have waiters. */
     private final Set<String> subscribedLockIds = ConcurrentHashMap.newKeySet();

@@ -2,6 +2,7 @@ package dev.muster.runtime.durable;
 
 import dev.muster.crdt.durable.DurableLog;
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.SystemStore;
 import java.util.List;
@@ -23,6 +24,8 @@ public final class JournalDurableLog implements DurableLog {
     private final ActorSystem system;
     private final String persistenceId;
     private final NodeLease lease;
+
+    @GuardedBy("this")
     private @Nullable Writer writer;
 
     /**

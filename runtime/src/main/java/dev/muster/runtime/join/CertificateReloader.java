@@ -1,6 +1,7 @@
 package dev.muster.runtime.join;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,14 +27,20 @@ final class CertificateReloader {
 
     private final TlsFiles tls;
     private volatile TlsStores stores;
+
+    @GuardedBy("this")
     private TlsStores.FileSnapshot lastContents;
+
+    @GuardedBy("this")
     private boolean isEvaluated = true;
     /**
      * Stores that were rejected only because their certificate is not valid yet, as when the authority's clock is
      * ahead. They are tried again once it is valid.
      */
+    @GuardedBy("this")
     private @Nullable TlsStores notYetValid;
 
+    @GuardedBy("this")
     private Instant nextWarning = Instant.MIN;
 
     /**
@@ -78,6 +85,7 @@ final class CertificateReloader {
         warnIfExpiring(now);
     }
 
+    @GuardedBy("this")
     private void tryReload(Instant now) {
         try {
             TlsStores candidate = new TlsStores(lastContents, tls.password().get());
@@ -93,6 +101,7 @@ final class CertificateReloader {
         }
     }
 
+    @GuardedBy("this")
     private void switchTo(TlsStores candidate, Instant now) {
         TlsStores previous = stores;
         stores = candidate;
@@ -114,6 +123,7 @@ final class CertificateReloader {
         }
     }
 
+    @GuardedBy("this")
     private void warnIfExpiring(Instant now) {
         Instant expiry = stores.expiry();
         if (now.isBefore(nextWarning) || now.plus(EXPIRY_WARNING_PERIOD).isBefore(expiry)) {

@@ -2,6 +2,7 @@ package dev.muster.runtime.join;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.TlsSettings;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -40,6 +41,8 @@ public final class PeerCertificates implements SSLEngineProvider {
     private final Set<String> loggedReasons = ConcurrentHashMap.newKeySet();
     private final ActorSystem system;
     private final Supplier<TlsStores> currentStores;
+
+    @GuardedBy("this")
     private EngineProvider provider;
 
     /** Called by Pekko through reflection. */

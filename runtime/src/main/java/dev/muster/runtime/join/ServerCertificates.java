@@ -1,6 +1,7 @@
 package dev.muster.runtime.join;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.StartFailure;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -19,7 +20,10 @@ public final class ServerCertificates {
     private final CertificateReloader reloader;
     private final boolean requiresClientCertificate;
 
+    @GuardedBy("this")
     private TlsStores stores;
+
+    @GuardedBy("this")
     private SSLContext context;
 
     private ServerCertificates(TlsFiles files, boolean requiresClientCertificate) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.kit;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
@@ -25,8 +26,13 @@ final class BlockedThreadWatchdog implements AutoCloseable {
     private final Thread kitThread = Thread.currentThread();
     private final VirtualScheduler scheduler;
     private final Future<?> sampling;
+
+    @GuardedBy("this")
     private long lastProgress;
+
+    @GuardedBy("this")
     private int blockedSeconds;
+
     private volatile @Nullable AssertionError report;
 
     /** Starts watching the calling thread. */

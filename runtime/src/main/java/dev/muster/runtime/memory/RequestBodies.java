@@ -1,5 +1,6 @@
 package dev.muster.runtime.memory;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.io.IOException;
@@ -25,6 +26,7 @@ public final class RequestBodies {
     private final MemoryBudget budget;
 
     /** Guarded by this. Callers whose address is not known share the null key. */
+    @GuardedBy("this")
     private final Map<@Nullable InetAddress, Long> bytesByAddress = new HashMap<>();
 
     RequestBodies(MemoryBudget budget) {
@@ -40,9 +42,10 @@ public final class RequestBodies {
     public final class Charge implements AutoCloseable {
         private final @Nullable InetAddress address;
 
-        /** Guarded by this, as is {@link #isClosed}. */
+        @GuardedBy("this")
         private long chargedBytes;
 
+        @GuardedBy("this")
         private boolean isClosed;
 
         private Charge(@Nullable InetAddress address) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.memory;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.net.InetAddress;
@@ -28,13 +29,17 @@ public final class UnsentResponses {
     private final LongSupplier nanoClock;
     private final long ceilingBytes;
 
-    /** The responses whose client is connected, by its last progress. Guarded by this, as are all writes below. */
+    /** The responses whose client is connected, by its last progress. */
+    @GuardedBy("this")
     private final Set<Entry> waiting = new LinkedHashSet<>();
 
+    @GuardedBy("this")
     private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
+
     private volatile long waitingBytes;
 
     /** The part of the waiting bytes that does not count toward the ceiling. */
+    @GuardedBy("this")
     private long sparedBytes;
 
     /** Includes responses whose server has not yet let go of a disconnected client. */

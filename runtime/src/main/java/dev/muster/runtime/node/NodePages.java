@@ -1,6 +1,7 @@
 package dev.muster.runtime.node;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
@@ -38,6 +39,8 @@ public final class NodePages {
     private final int maxStreams;
     private volatile @Nullable Routes routes;
     private volatile @Nullable WebServer server;
+
+    @GuardedBy("this")
     private @Nullable Pages embedded;
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.runtime.overload;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -24,7 +25,11 @@ public final class RefusalWarnings {
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     private final MemoryBudget budget;
+
+    @GuardedBy("this")
     private final Map<MemoryUse, Long> reportedRefusals = new EnumMap<>(MemoryUse.class);
+
+    @GuardedBy("this")
     private long nextWarningNanos;
 
     RefusalWarnings(MemoryBudget budget, long nowNanos) {

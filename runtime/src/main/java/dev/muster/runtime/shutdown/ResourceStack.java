@@ -1,6 +1,7 @@
 package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayDeque;
 import org.slf4j.Logger;
 
@@ -11,6 +12,7 @@ import org.slf4j.Logger;
 public final class ResourceStack implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(ResourceStack.class);
 
+    @GuardedBy("this")
     private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
 
     /** Registers {@code resource} and returns it. */

@@ -1,6 +1,7 @@
 package dev.muster.runtime.timeline;
 
 import dev.muster.membership.Subscription;
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -19,8 +20,13 @@ public final class Timeline {
     public static final int CAPACITY = 1024;
 
     private final Clock clock;
+
+    @GuardedBy("this")
     private final ArrayDeque<Event> ring = new ArrayDeque<>(CAPACITY);
+
     private final CopyOnWriteArrayList<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
+
+    @GuardedBy("this")
     private long lastSequence;
 
     /** Creates an empty timeline that takes its timestamps from {@code clock}. */

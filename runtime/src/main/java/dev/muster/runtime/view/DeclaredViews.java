@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.runtime.ViewQuery;
 import java.util.ArrayList;
@@ -14,7 +15,11 @@ import java.util.function.Function;
 /** The views that one node declares, and the workers of those that are assigned to it. Thread safe. */
 final class DeclaredViews {
     private final Map<String, LocalView<?>> byName = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Map<String, ViewWorker> workers = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     DeclaredViews(Map<ViewDefinition<?>, TableName> tables, Function<TableName, ViewHost> hosts) {

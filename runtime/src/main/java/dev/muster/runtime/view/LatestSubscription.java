@@ -1,6 +1,7 @@
 package dev.muster.runtime.view;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
@@ -18,14 +19,23 @@ final class LatestSubscription<T> implements Flow.Subscription {
     private final Consumer<LatestSubscription<T>> onEnded;
 
     /** Null once the subscription has ended. */
+    @GuardedBy("this")
     private Flow.@Nullable Subscriber<? super T> subscriber;
 
+    @GuardedBy("this")
     private @Nullable T offered;
+
+    @GuardedBy("this")
     private boolean isDelivered = true;
+
+    @GuardedBy("this")
     private @Nullable Throwable failure;
+
+    @GuardedBy("this")
     private long demand;
 
     /** Starts as true, so that nothing precedes {@code onSubscribe}. */
+    @GuardedBy("this")
     private boolean isDelivering = true;
 
     LatestSubscription(
@@ -83,6 +93,7 @@ final class LatestSubscription<T> implements Flow.Subscription {
         onEnded.accept(this);
     }
 
+    @GuardedBy("this")
     private void deliverIfPossible() {
         if (!isDelivering && subscriber != null && (failure != null || (!isDelivered && demand > 0))) {
             isDelivering = true;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -35,13 +36,24 @@ final class LoadLimiter {
     /** How much slower reads may get while the node serves requests. */
     private final double toleratedSlowdown;
 
+    @GuardedBy("this")
     private final Set<Slot> running = new HashSet<>();
+
+    @GuardedBy("this")
     private final Queue<Claim> claims = new ArrayDeque<>();
+
     private final long[] samples = new long[SAMPLES];
 
+    @GuardedBy("this")
     private int bound;
+
+    @GuardedBy("this")
     private int sampleCount;
+
+    @GuardedBy("this")
     private long baselineNanos = Long.MAX_VALUE;
+
+    @GuardedBy("this")
     private boolean isCheckScheduled;
 
     /** The node on which a load runs. */
@@ -83,6 +95,7 @@ final class LoadLimiter {
         grantSlots();
     }
 
+    @GuardedBy("this")
     private void grantSlots() {
         while (!claims.isEmpty()
                 && countLoads(claims.element().host().platform().nanoTime()) < bound) {
@@ -102,6 +115,7 @@ final class LoadLimiter {
         grantSlots();
     }
 
+    @GuardedBy("this")
     private int countLoads(long nowNanos) {
         int active = 0;
         int longOnes = 0;

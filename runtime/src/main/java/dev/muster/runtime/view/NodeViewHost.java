@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.IdPage;
@@ -36,7 +37,10 @@ final class NodeViewHost implements ViewHost {
     private final CommittedStates.Source source;
     private final ExecutorService pool;
 
+    @GuardedBy("this")
     private long seenWork;
+
+    @GuardedBy("this")
     private long busyUntilNanos = System.nanoTime();
 
     NodeViewHost(ActorSystem system, DatabaseStore entities, ViewStore rows) {

@@ -4,6 +4,7 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.postgresql.PostgresqlViewStore;
@@ -65,13 +66,17 @@ public final class NodeViews implements AutoCloseable {
     private final Map<String, CompletableFuture<Table>> firstBuilds = new HashMap<>();
 
     /** The latest wait for each view whose table was not known to be ready. It keeps the view's monitor polling. */
+    @GuardedBy("this")
     private final Map<String, CompletableFuture<Table>> rebuilds = new HashMap<>();
 
     /** When this node first saw each view that is being built in that state. */
     private final Map<String, Long> buildStartNanos = new HashMap<>();
 
     private final WorkerChoice choice = new WorkerChoice();
+
+    @GuardedBy("this")
     private @Nullable Subscription removals;
+
     private volatile boolean isClosed;
 
     /**

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.view.ViewStore.Answer;
 import dev.muster.persistence.view.ViewStore.Hit;
 import dev.muster.persistence.view.ViewStore.Table;
@@ -34,19 +35,29 @@ final class PageWatches<R> {
 
     private final LocalView<R> view;
     private final ViewHost host;
+
+    @GuardedBy("this")
     private final Map<String, Watch> watches = new LinkedHashMap<>();
 
     /** Includes those whose entities are still being included, which belong to no watch yet. */
+    @GuardedBy("this")
     private final Set<LatestSubscription<ViewPage<R>>> subscriptions = new LinkedHashSet<>();
 
     private final Set<Watch> outdated = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private @Nullable CompletableFuture<Table> nextChange;
 
     /** Every watch that is not outdated or being read has been read since the table was seen like this. */
+    @GuardedBy("this")
     private @Nullable Table seen;
 
     private int runningReads;
+
+    @GuardedBy("this")
     private long pageBytes;
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     private final class Watch {
@@ -157,6 +168,7 @@ final class PageWatches<R> {
         }
     }
 
+    @GuardedBy("this")
     private void advance() {
         if (watches.isEmpty() || isClosed) {
             return;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.sharding.bridge.CommittedStates;
@@ -71,8 +72,13 @@ record ReaderSource(DatabaseStore store) implements CommittedStates.Source {
 
     /** Ends a replay by throwing when it has no room for the next event. */
     private static final class Page implements Consumer<PersistentRepr> {
+        @GuardedBy("this")
         private final List<PersistentRepr> events = new ArrayList<>();
+
+        @GuardedBy("this")
         private long bytes;
+
+        @GuardedBy("this")
         private boolean isFull;
 
         @Override

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.runtime.view.LoadLimiter.Slot;
 import dev.muster.sharding.bridge.CommittedStates;
@@ -42,15 +43,21 @@ final class RowLoader<R> {
     private final LoadBudget budget;
 
     /** The least recently loaded entity comes first. A load removes its entry, so no two threads share one. */
+    @GuardedBy("this")
     private final Map<String, Cached> replays = new LinkedHashMap<>();
 
     /** Has an entry for each entity that is being loaded. */
+    @GuardedBy("this")
     private final Map<String, Queued> nextLoads = new HashMap<>();
 
+    @GuardedBy("this")
     private final Map<String, Integer> abandonedCalls = new HashMap<>();
+
+    @GuardedBy("this")
     private long cachedBytes;
 
     /** A decaying maximum of the heap that one load needs, in bytes; 0 before the first load. */
+    @GuardedBy("this")
     private long recentStateBytes;
 
     /**
@@ -251,14 +258,20 @@ final class RowLoader<R> {
         final CompletableFuture<Loaded> result = new CompletableFuture<>();
         private final String entityId;
         private final @Nullable Slot slot;
+
+        @GuardedBy("this")
         private @Nullable Thread thread;
+
+        @GuardedBy("this")
         private boolean isAbandoned;
+
         private volatile long lastReadNanos = host.platform().nanoTime();
 
         /** Confined to the thread that runs the call. */
         private long eventBytes;
 
         /** Rows below this version are known to be outdated, and may show erased data. */
+        @GuardedBy("this")
         private long firstCurrentVersion;
 
         Call(String entityId, @Nullable Slot slot) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.view.ViewStore.Table;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +21,13 @@ final class TableMonitor {
 
     private final ViewHost host;
     private final TableName name;
+
+    @GuardedBy("this")
     private final List<Waiter> waiters = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean isPolling;
+
     private volatile @Nullable Table readyTable;
     private volatile @Nullable Throwable lastFailure;
 

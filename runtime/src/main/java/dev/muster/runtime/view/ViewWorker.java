@@ -3,6 +3,7 @@ package dev.muster.runtime.view;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore.Table;
@@ -26,13 +27,29 @@ final class ViewWorker {
 
     private final LocalView<?> view;
     private final ViewHost host;
+
+    @GuardedBy("this")
     private @Nullable TableFiller filler;
+
+    @GuardedBy("this")
     private boolean isStopped;
+
+    @GuardedBy("this")
     private boolean hasBeenSuperseded;
+
+    @GuardedBy("this")
     private int consecutiveFailures;
+
+    @GuardedBy("this")
     private String lastFailure = "";
+
+    @GuardedBy("this")
     private long behindSinceMillis = Long.MAX_VALUE;
+
+    @GuardedBy("this")
     private long fillerStartNanos;
+
+    @GuardedBy("this")
     private long fillerStartStep;
 
     ViewWorker(LocalView<?> view) {
@@ -157,6 +174,7 @@ final class ViewWorker {
         host.schedule(BACKOFF.delay(++consecutiveFailures), this::start);
     }
 
+    @GuardedBy("this")
     private void clearFailureIfRecovered() {
         if (filler != null
                 && (filler.table().step() > fillerStartStep

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,6 +50,8 @@ public final class EventStream {
     private final AtomicBoolean isRefreshing = new AtomicBoolean();
     private final AtomicLong cutOff = new AtomicLong();
     private final AtomicLong dropped = new AtomicLong();
+
+    @GuardedBy("this")
     private @Nullable String lastSnapshot;
 
     EventStream(Supplier<String> snapshot, Function<WebRequest, AutoCloseable> onConnect) {
@@ -152,8 +155,13 @@ public final class EventStream {
     private final class ClientQueue implements Flow.Subscription {
         private final Flow.Subscriber<? super ServerSentEvent> subscriber;
         private final EventFrameQueue queue = new EventFrameQueue(QUEUED_FRAMES);
+
+        @GuardedBy("this")
         private long demand;
+
+        @GuardedBy("this")
         private boolean hasGap;
+
         private volatile @Nullable AutoCloseable session;
 
         ClientQueue(Flow.Subscriber<? super ServerSentEvent> subscriber) {
@@ -176,6 +184,7 @@ public final class EventStream {
             deliver();
         }
 
+        @GuardedBy("this")
         private void deliver() {
             while (demand > 0 && queue.size() > 0) {
                 ServerSentEvent next =

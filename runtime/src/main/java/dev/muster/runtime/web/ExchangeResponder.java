@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
@@ -99,7 +100,10 @@ final class ExchangeResponder implements Responder {
         private volatile boolean isDropped;
 
         // Guarded by this.
+        @GuardedBy("this")
         private boolean isBusy;
+
+        @GuardedBy("this")
         private boolean isEnding;
 
         Sink(Runnable onReady) {

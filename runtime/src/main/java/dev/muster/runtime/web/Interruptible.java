@@ -1,10 +1,11 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.marker.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one client's tasks, one at a time, so that an interrupt cannot hit another task of the same thread. */
 final class Interruptible {
-    /** Guarded by this. */
+    @GuardedBy("this")
     private @Nullable Thread worker;
 
     void run(Runnable task) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -26,6 +27,8 @@ final class WeakIdentityCache<V> {
 
     private static final class Entry<V> extends WeakReference<Object> {
         private final int hash;
+
+        @GuardedBy("this")
         private @Nullable V value;
 
         Entry(Object key, ReferenceQueue<Object> collected) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.PipeSink;
@@ -28,7 +29,11 @@ final class LimitedCall {
     private final boolean isResumed;
     private final PipeSink pipe;
     private final Supplier<Object> decisionRequest;
+
+    @GuardedBy("this")
     private RateLimits.@Nullable Decision decision;
+
+    @GuardedBy("this")
     private boolean isWoken;
 
     /**

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.RetryAfter;
@@ -50,7 +51,10 @@ public final class ServiceCallAttempt {
     private volatile Runnable interrupt = () -> {};
     private volatile boolean hadNoEffect;
     private volatile boolean hasMissedPermit;
+
+    @GuardedBy("this")
     private boolean hasStarted;
+
     private volatile Duration requestedDelay = Duration.ZERO;
 
     /**

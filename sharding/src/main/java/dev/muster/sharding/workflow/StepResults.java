@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.lang.ref.SoftReference;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -18,6 +19,7 @@ public final class StepResults {
     static final int MAX_ENTRIES = 10_000;
     private static final int MAX_UNCONFIRMED_WRITES = 3;
 
+    @GuardedBy("this")
     private final Map<String, Supplier<@Nullable Result>> entries = new LinkedHashMap<>(16, 0.75f, true);
 
     /** A definite outcome of a step. Only the workflow that it belongs to may change it. */
@@ -112,6 +114,7 @@ public final class StepResults {
         entries.remove(key);
     }
 
+    @GuardedBy("this")
     private void put(String key, @Nullable Result result) {
         entries.put(key, () -> result);
         if (entries.size() > MAX_ENTRIES) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
@@ -16,7 +17,9 @@ public final class StuckWorkflows {
     /** The maximum number of workflows in the list. Further ones are not listed. */
     public static final int MAX_ENTRIES = 1000;
 
+    @GuardedBy("this")
     private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
+
     private final StepResults stepResults = new StepResults();
 
     private record Entry(WorkflowStatus status, Instant expiresAt) {}
@@ -50,6 +53,7 @@ public final class StuckWorkflows {
         return Collections.unmodifiableSortedMap(found);
     }
 
+    @GuardedBy("this")
     private void removeExpired(Instant now) {
         entries.values().removeIf(entry -> entry.expiresAt().isBefore(now));
     }

@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra.index;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.cassandra.index.EventIndex.SecondsPage;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +51,11 @@ public final class IndexFollower {
     private volatile long pollCount;
     private volatile boolean isLeadReported;
     private volatile @Nullable ObservedSecond futureSecond;
+
+    @GuardedBy("this")
     private CompletableFuture<?> poll = completedFuture(true);
+
+    @GuardedBy("this")
     private @Nullable Query lastQuery;
 
     private record Query(long fromSecond, long toSecond, CompletableFuture<SecondsPage> result) {}

@@ -1,12 +1,18 @@
 package dev.muster.persistence.cassandra.index;
 
+import dev.muster.membership.marker.GuardedBy;
+
 /**
  * Assigns monotonic timestamps and index seconds to the writes of one persistence id. Each write gets a later timestamp
  * than the previous one, even across owners, and never an earlier second of the {@link EventIndex}. Thread safe.
  */
 public final class WriteClock {
     private final String persistenceId;
+
+    @GuardedBy("this")
     private long lastMillis;
+
+    @GuardedBy("this")
     private long lastSecond;
 
     public WriteClock(String persistenceId) {

@@ -1,6 +1,7 @@
 package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import java.sql.Connection;
@@ -66,6 +67,8 @@ public final class Database implements AutoCloseable {
     private final ExecutorService timer;
 
     private volatile boolean isClosed;
+
+    @GuardedBy("this")
     private boolean isFaultLogged;
 
     private Database(PostgresqlSettings settings, NodeThreads threads, Runnable onUnknownOutcome) {

@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.UnknownOutcomeException;
 import java.time.Duration;
@@ -23,8 +24,14 @@ public final class Request<A, R> {
     private @Nullable Throwable failure;
     private volatile @Nullable Obstacle obstacle;
     private int deferrals;
+
+    @GuardedBy("this")
     private boolean isInFlight;
+
+    @GuardedBy("this")
     private boolean mayHaveBeenApplied;
+
+    @GuardedBy("this")
     private boolean isAbandoned;
 
     Request(Operation<A, R> operation, A argument, Object lane, long deadlineNanos) {

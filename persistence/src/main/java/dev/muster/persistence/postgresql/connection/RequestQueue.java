@@ -1,5 +1,6 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -45,13 +46,21 @@ public final class RequestQueue {
     };
 
     private final PostgresqlSettings settings;
+
+    @GuardedBy("this")
     private final Map<Object, Deque<Request<?, ?>>> lanes = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Set<Object> pausedLanes = new HashSet<>();
 
     /** Deferred requests and their followers, by order key, or by the request itself if it has none. */
+    @GuardedBy("this")
     private final Map<Object, List<Request<?, ?>>> held = new HashMap<>();
 
+    @GuardedBy("this")
     private int size;
+
+    @GuardedBy("this")
     private @Nullable String closedReason;
 
     RequestQueue(PostgresqlSettings settings) {
@@ -190,6 +199,7 @@ public final class RequestQueue {
         notifyAll();
     }
 
+    @GuardedBy("this")
     private @Nullable Object nextLane() {
         for (Object lane : lanes.keySet()) {
             if (!pausedLanes.contains(lane)) {
@@ -199,10 +209,12 @@ public final class RequestQueue {
         return null;
     }
 
+    @GuardedBy("this")
     private boolean isDrained() {
         return closedReason != null && size == 0;
     }
 
+    @GuardedBy("this")
     private void wakeWorkers() {
         if (isDrained()) {
             notifyAll();

@@ -2,6 +2,7 @@ package dev.muster.persistence.postgresql.connection;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.StoreFault;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -62,7 +63,10 @@ final class WriteHealth {
     /** A locked table is a fault only once a request has failed because of it. */
     private volatile boolean hasTableLockTimeout;
 
+    @GuardedBy("this")
     private boolean isProbing;
+
+    @GuardedBy("this")
     private boolean needsProbe;
 
     WriteHealth(Database database) {

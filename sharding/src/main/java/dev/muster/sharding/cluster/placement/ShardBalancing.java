@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.placement;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ public final class ShardBalancing {
     private final Predicate<String> couldUseGroupCommit;
     private final long pollIntervalNanos;
     private final LoadBalancer loadBalancer;
+
+    @GuardedBy("this")
     private final Map<String, CoordinatedType> types = new TreeMap<>();
 
     private static final class CoordinatedType {
@@ -116,6 +119,7 @@ public final class ShardBalancing {
         return type == null ? new TreeMap<>() : type.rebalancer.plannedHosts(peers);
     }
 
+    @GuardedBy("this")
     private void balanceLoad(long nowNanos) {
         SortedMap<String, ShardLayout> layouts = new TreeMap<>();
         for (Map.Entry<String, CoordinatedType> entry : types.entrySet()) {
@@ -139,6 +143,7 @@ public final class ShardBalancing {
         }
     }
 
+    @GuardedBy("this")
     private void startMove(LoadBalancer.Move move, long nowNanos) {
         types.forEach((name, type) -> {
             type.rebalancer.yieldToLoad();

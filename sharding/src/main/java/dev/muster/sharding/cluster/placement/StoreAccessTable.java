@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.Collection;
@@ -27,6 +28,7 @@ final class StoreAccessTable {
 
     private final Map<String, Streak> streaks = new TreeMap<>();
     /** The latest streak without the store of each host that has been evacuated. */
+    @GuardedBy("this")
     private final Map<String, Streak> evacuations = new TreeMap<>();
 
     /** An uninterrupted series of equal reports from one host. */
@@ -111,6 +113,7 @@ final class StoreAccessTable {
                 && reached.overlapNanos(lost) >= EVACUATION_DELAY.toNanos();
     }
 
+    @GuardedBy("this")
     private void expire(long nowNanos) {
         streaks.values().removeIf(streak -> !streak.isWithin(REPORT_LIFETIME, nowNanos));
         evacuations.values().removeIf(streak -> !streak.isWithin(RETURN_DELAY, nowNanos));

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.foundation.codec.OtherRelease;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -45,10 +46,12 @@ public final class ReleaseManager {
 
     private volatile boolean differsFromContract;
 
-    /** The protocol hashes of the members that run other releases. Guarded by {@code this}. */
+    /** The protocol hashes of the members that run other releases. */
+    @GuardedBy("this")
     private Set<String> memberHashes = Set.of();
 
-    /** Until the members are known, every joined release may be one. Guarded by {@code this}. */
+    /** Until the members are known, every joined release may be one. */
+    @GuardedBy("this")
     private boolean areMembersKnown;
 
     /** The risks that the caller of {@link #joinContract} rules out by searching the store. */
@@ -58,6 +61,7 @@ public final class ReleaseManager {
      * The contract that supplies the protocols of those members. It may be newer than {@link #appliedContract}. Guarded
      * by {@code this}.
      */
+    @GuardedBy("this")
     private ReleaseContract latestContract = ReleaseContract.EMPTY;
 
     /** Thrown when this release cannot read data that is in the store. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
@@ -31,7 +32,11 @@ final class HandOffCoordinator {
     private final String typeName;
     private final Executor afterRoundTimeout;
     private final BiConsumer<String, PrepareHandOff> sendToOwner;
+
+    @GuardedBy("this")
     private long round;
+
+    @GuardedBy("this")
     private @Nullable Round currentRound;
 
     /** One round of preparation, with the shards that are still pending and those already quiesced. */

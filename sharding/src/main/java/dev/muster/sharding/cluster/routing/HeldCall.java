@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +14,10 @@ final class HeldCall implements Runnable {
     private final Consumer<RequestDelivery> send;
 
     // Guarded by this.
+    @GuardedBy("this")
     private boolean isReleased;
+
+    @GuardedBy("this")
     private @Nullable RequestDelivery latestAttempt;
 
     HeldCall(Consumer<RequestDelivery> send) {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.UnansweredMessages;
@@ -53,10 +54,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
      * out by then.
      */
+    @GuardedBy("this")
     private ShardOwnerActor.@Nullable Prepare deferredPrepare;
 
+    @GuardedBy("this")
     private long deferredSinceNanos;
+
+    @GuardedBy("this")
     private long heldSinceNanos;
+
     private volatile long handOffStartNanos = NO_HAND_OFF;
     private volatile List<NodeId> unflushedSenders = List.of();
 

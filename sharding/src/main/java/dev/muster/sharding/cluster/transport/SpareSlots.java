@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,7 +14,10 @@ final class SpareSlots {
     private static final int MAX_ENTITIES = 256;
     private static final int MAX_REQUEST_BYTES = 1 << 10;
 
+    @GuardedBy("this")
     private final Map<EntityKey, Integer> takenByEntity = new HashMap<>();
+
+    @GuardedBy("this")
     private long renewAt;
 
     /**

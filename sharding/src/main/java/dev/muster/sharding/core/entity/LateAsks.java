@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -32,7 +33,7 @@ final class LateAsks {
     private volatile boolean isOverloaded;
     private volatile long lastLateNanos;
 
-    /** Guarded by this object's lock. */
+    @GuardedBy("this")
     private int expiredCount;
 
     /** The moving average of the time from the start of a request to the end of its write. */

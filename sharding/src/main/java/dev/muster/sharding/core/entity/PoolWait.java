@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -20,12 +21,26 @@ final class PoolWait {
 
     private final Executor pool;
     private final LongSupplier clock;
+
+    @GuardedBy("this")
     private long backlog;
+
+    @GuardedBy("this")
     private long admittedSinceProbe;
+
+    @GuardedBy("this")
     private boolean isProbing;
+
+    @GuardedBy("this")
     private long probedNanos;
+
+    @GuardedBy("this")
     private long intervalNanos;
+
+    @GuardedBy("this")
     private long lastStartNanos;
+
+    @GuardedBy("this")
     private boolean wasBusyAtLastStart;
 
     PoolWait(Executor pool, LongSupplier clock) {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.journal;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.store.RejectedWriteException;
@@ -52,6 +53,7 @@ public final class JournalSession {
     /** Replaced by the shared {@link #DONE} when it completes, which saves heap for each active entity. */
     private volatile CompletableFuture<Boolean> recoveryEnded = new CompletableFuture<>();
 
+    @GuardedBy("this")
     private boolean isClosed;
 
     JournalSession(SystemStore system, String persistenceId, boolean isBookkeeping) {

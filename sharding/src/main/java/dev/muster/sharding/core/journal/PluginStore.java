@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.journal;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
@@ -159,6 +160,8 @@ public final class PluginStore implements Store {
     private final class PluginJournal implements Journal {
         private final String persistenceId;
         private final ActorRef client;
+
+        @GuardedBy("this")
         private boolean isClosed;
 
         PluginJournal(String persistenceId, ActorRef client) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.journal;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
@@ -13,8 +14,12 @@ import java.util.function.Supplier;
  * never queues behind recoveries that started later. Thread safe.
  */
 final class RecoveryLimiter {
+    @GuardedBy("this")
     private final Queue<Runnable> waiting = new ArrayDeque<>();
+
     private final Executor executor;
+
+    @GuardedBy("this")
     private int permits;
 
     RecoveryLimiter(int permits, Executor executor) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.journal;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * call names its budget, because simulated nodes share one store. Thread safe.
  */
 public final class ReplayMemory {
+    @GuardedBy("this")
     private final Set<Waiter> waiting = new LinkedHashSet<>();
 
     private record Waiter(MemoryBudget budget, long bytes, CompletableFuture<Boolean> charged) {}

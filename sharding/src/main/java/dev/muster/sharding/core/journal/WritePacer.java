@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.journal;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -24,8 +25,14 @@ final class WritePacer {
     private final int maxLimit;
     private final LongSupplier nanoClock;
     private final Executor executor;
+
+    @GuardedBy("this")
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private double limit;
+
+    @GuardedBy("this")
     private int inFlight;
 
     WritePacer(int maxLimit, LongSupplier nanoClock, Executor executor) {

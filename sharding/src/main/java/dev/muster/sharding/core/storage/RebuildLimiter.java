@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.marker.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Thread safe.
  */
 public final class RebuildLimiter {
+    @GuardedBy("this")
     private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private @Nullable Runnable running;
 
     /**

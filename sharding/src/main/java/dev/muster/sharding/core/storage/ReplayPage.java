@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.sharding.core.journal.ReplayMemory;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
@@ -27,22 +28,35 @@ final class ReplayPage implements Consumer<JournalEntry> {
      */
     static final int BLOCK_BYTES = 64 << 10;
 
+    @GuardedBy("this")
     private final Deque<JournalEntry> entries = new ArrayDeque<>(4);
+
     private final ReplayMemory memory;
     private final MemoryBudget budget;
     private final long afterNr;
     private final boolean canInterruptRead;
+
+    @GuardedBy("this")
     private long chargedBytes;
+
+    @GuardedBy("this")
     private long bytes;
+
+    @GuardedBy("this")
     private boolean isReleased;
 
     /** The size of the entry that made the page full, or 0. */
+    @GuardedBy("this")
     private long refusedBytes;
 
+    @GuardedBy("this")
     private long firstSeenNr;
+
+    @GuardedBy("this")
     private long lastSeenNr;
 
     /** The writer of the entry {@code afterNr}, if the read has passed it. */
+    @GuardedBy("this")
     private @Nullable String precedingWriter;
 
     /**
@@ -77,6 +91,7 @@ final class ReplayPage implements Consumer<JournalEntry> {
         }
     }
 
+    @GuardedBy("this")
     private void add(JournalEntry entry) {
         long size = estimateBytes(entry);
         long missing = bytes + size - chargedBytes;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.WriteRisks;
 import java.util.ArrayList;
@@ -21,7 +22,8 @@ import java.util.stream.Stream;
 public final class NarrowerReaders {
     private volatile Period current = new Period(List.of(), new AtomicInteger());
 
-    /** The earlier periods that may have writes in flight. Guarded by {@code this}. */
+    /** The earlier periods that may have writes in flight. */
+    @GuardedBy("this")
     private final List<Period> ended = new ArrayList<>();
 
     private record Reader(WriteRisks risks, boolean isEventSourced, Set<String> namesAtRisk) {}
@@ -49,6 +51,7 @@ public final class NarrowerReaders {
         return ended.isEmpty();
     }
 
+    @GuardedBy("this")
     private void removeFinishedPeriods() {
         ended.removeIf(period -> period.writesInFlight().get() == 0);
     }

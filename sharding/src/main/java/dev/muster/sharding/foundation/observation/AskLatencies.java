@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.observation;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.Arrays;
@@ -25,6 +26,8 @@ public final class AskLatencies implements Extension {
     private final StepRecorder recorder = this::record;
     private final Map<String, SampleRing> samplesByType = new ConcurrentHashMap<>();
     private volatile long lastQueryNanos;
+
+    @GuardedBy("this")
     private boolean isRecording;
 
     /** The latency percentiles of up to 1024 asks in the last ten seconds. */
@@ -87,6 +90,8 @@ public final class AskLatencies implements Extension {
     private static final class SampleRing {
         private final long[] endTimesNanos = new long[MAX_SAMPLES];
         private final long[] durationsNanos = new long[MAX_SAMPLES];
+
+        @GuardedBy("this")
         private long count;
 
         synchronized void add(long nowNanos, long durationNanos) {

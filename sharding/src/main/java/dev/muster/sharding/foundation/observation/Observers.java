@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.observation;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,8 @@ public final class Observers implements Extension {
     private final AtomicBoolean hasLoggedFailure = new AtomicBoolean();
     private volatile boolean isTiming;
     private volatile @Nullable Tracer tracer;
+
+    @GuardedBy("this")
     private long lastTickNanos = System.nanoTime();
 
     Observers() {}

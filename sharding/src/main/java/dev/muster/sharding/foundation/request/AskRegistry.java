@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -62,13 +63,16 @@ public final class AskRegistry implements Extension {
     private final IdempotentCalls idempotentCalls = new IdempotentCalls();
 
     /** The asks that were still pending at a sweep. This field and the next three are guarded by this object's lock. */
+    @GuardedBy("this")
     private List<PendingAsk<?>> longRunning = new ArrayList<>();
 
     /** No long-running ask has an earlier deadline. */
     private long earliestDeadlineNanos = Long.MAX_VALUE;
 
+    @GuardedBy("this")
     private long lastScanNanos;
 
+    @GuardedBy("this")
     private int sizeAfterLastScan;
 
     private volatile boolean isFull;
@@ -367,6 +371,7 @@ public final class AskRegistry implements Extension {
      * Scanning whenever the list has doubled has a low amortized cost per ask, and releases completed asks before the
      * garbage collector has to copy them.
      */
+    @GuardedBy("this")
     private boolean isFullScanDue(long nowNanos) {
         return earliestDeadlineNanos <= nowNanos
                 || retainedReplyBytes.get() > MAX_RETAINED_REPLY_BYTES

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.util.ArrayDeque;
@@ -20,7 +21,11 @@ final class LargeReplies {
 
     private final MemoryBudget budget;
     private final Executor executor;
+
+    @GuardedBy("this")
     private final Queue<Waiting> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long decodingBytes;
 
     private record Waiting(int bytes, Runnable decode) {}
@@ -54,6 +59,7 @@ final class LargeReplies {
         next.forEach(executor::execute);
     }
 
+    @GuardedBy("this")
     private boolean tryStart(int bytes) {
         boolean fits = decodingBytes == 0 || decodingBytes + bytes <= budget.limitBytes() / BUDGET_DIVISOR;
         if (fits) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -35,7 +36,11 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private long position = WatchKey.NO_POSITION;
     private long moveCount;
     private long erasureCount;
+
+    @GuardedBy("this")
     private boolean isReading;
+
+    @GuardedBy("this")
     private int readFailures;
 
     SequenceFeed(

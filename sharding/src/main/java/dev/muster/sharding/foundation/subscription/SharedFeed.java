@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.subscription;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
@@ -56,23 +57,32 @@ abstract class SharedFeed<T> {
     private final Set<FeedSubscription<T>> subscribers = new LinkedHashSet<>();
 
     /** The subscribers that become ready with the reply to the current poll. */
+    @GuardedBy("this")
     private Set<FeedSubscription<T>> awaitingCurrentPoll = new LinkedHashSet<>();
 
+    @GuardedBy("this")
     private Set<FeedSubscription<T>> awaitingNextPoll = new LinkedHashSet<>();
 
     /** The poll whose reply counts, compared by identity; null during a backoff. */
+    @GuardedBy("this")
     private @Nullable WatchKey currentPoll;
 
+    @GuardedBy("this")
     private boolean hasPolled;
+
     private boolean isClosed;
+
+    @GuardedBy("this")
     private int failures;
 
     /**
      * The polls that were refused since one was last allowed to wait. An owner without room still answers immediate
      * polls, so their success must not end the backoff.
      */
+    @GuardedBy("this")
     private int refusals;
 
+    @GuardedBy("this")
     private String lastFailure = "";
 
     SharedFeed(PollTarget target, Subscriptions.Source source) {
@@ -170,6 +180,7 @@ abstract class SharedFeed<T> {
         List.copyOf(subscribers).forEach(subscription -> subscription.fail(cause));
     }
 
+    @GuardedBy("this")
     private void close() {
         isClosed = true;
         currentPoll = null;

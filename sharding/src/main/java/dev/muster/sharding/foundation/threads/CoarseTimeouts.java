@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +21,11 @@ final class CoarseTimeouts {
     private record Watched(CompletableFuture<?> future, long startNanos, long deadlineNanos) {}
 
     private final NodeThreads threads;
+
+    @GuardedBy("this")
     private List<Watched> watched = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean isSweepScheduled;
 
     CoarseTimeouts(NodeThreads threads) {
