@@ -1,14 +1,15 @@
 package dev.muster.persistence;
 
 import com.typesafe.config.Config;
-import org.apache.pekko.actor.AbstractExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /** The Pekko extension that creates and caches the {@link EventLog} of an actor system's journal. */
 record EventLogExtension(EventLog log) implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<EventLogExtension> ID =
+            new PerSystemExtensionId<>(system -> new EventLogExtension(createEventLog(system)));
 
     static EventLog of(ClassicActorSystemProvider system) {
         return ID.get(system).log();
@@ -27,13 +28,6 @@ record EventLogExtension(EventLog log) implements Extension {
                     .newInstance(system);
         } catch (ReflectiveOperationException failed) {
             throw new IllegalStateException("Failed to instantiate the event log configured in " + key, failed);
-        }
-    }
-
-    private static final class Id extends AbstractExtensionId<EventLogExtension> {
-        @Override
-        public EventLogExtension createExtension(ExtendedActorSystem system) {
-            return new EventLogExtension(createEventLog(system));
         }
     }
 }

@@ -1,10 +1,9 @@
 package dev.muster.persistence;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -12,7 +11,8 @@ import org.apache.pekko.actor.Extension;
  * Applications use the accessors; the {@code count} and {@code record} methods are for store plugins. Thread safe.
  */
 public final class JournalMetrics implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<JournalMetrics> ID =
+            new PerSystemExtensionId<>(system -> new JournalMetrics());
 
     private final LongAdder writtenEvents = new LongAdder();
     private final LongAdder writtenStates = new LongAdder();
@@ -128,12 +128,5 @@ public final class JournalMetrics implements Extension {
      */
     public void countUnclear() {
         unclearWrites.increment();
-    }
-
-    private static final class Id extends AbstractExtensionId<JournalMetrics> {
-        @Override
-        public JournalMetrics createExtension(ExtendedActorSystem system) {
-            return new JournalMetrics();
-        }
     }
 }

@@ -1,12 +1,11 @@
 package dev.muster.persistence;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -14,7 +13,7 @@ import org.apache.pekko.actor.Extension;
  * so a node becomes healthy again even if the fault has stopped all traffic to it. Thread safe.
  */
 public final class StoreHealth implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<StoreHealth> ID = new PerSystemExtensionId<>(system -> new StoreHealth());
 
     private final List<Supplier<Optional<StoreFault>>> faultSuppliers = new CopyOnWriteArrayList<>();
 
@@ -42,12 +41,5 @@ public final class StoreHealth implements Extension {
      */
     public void watch(Supplier<Optional<StoreFault>> faultSupplier) {
         faultSuppliers.add(faultSupplier);
-    }
-
-    private static final class Id extends AbstractExtensionId<StoreHealth> {
-        @Override
-        public StoreHealth createExtension(ExtendedActorSystem system) {
-            return new StoreHealth();
-        }
     }
 }

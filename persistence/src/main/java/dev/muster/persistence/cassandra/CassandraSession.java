@@ -6,6 +6,7 @@ import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.UnknownOutcomeException;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * {@link FailoverRetryPolicy} and {@link FrozenServerDetector}.
  */
 final class CassandraSession implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<CassandraSession> ID = new PerSystemExtensionId<>(CassandraSession::new);
 
     /** A connection carries 1,024 requests, and a slow one is sent twice. */
     private static final int MAX_REQUESTS = 384;
@@ -202,12 +202,5 @@ final class CassandraSession implements Extension {
                 .map(description -> new StoreFault(StoreFault.Kind.DAMAGED, description))
                 .or(() -> sessions.describeCurrentFault()
                         .map(description -> new StoreFault(StoreFault.Kind.UNAVAILABLE, description)));
-    }
-
-    private static final class Id extends AbstractExtensionId<CassandraSession> {
-        @Override
-        public CassandraSession createExtension(ExtendedActorSystem system) {
-            return new CassandraSession(system);
-        }
     }
 }

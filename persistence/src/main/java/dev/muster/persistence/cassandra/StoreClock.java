@@ -7,6 +7,7 @@ import com.datastax.oss.driver.api.core.servererrors.QueryValidationException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.plugin.PluginFutures;
@@ -17,9 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.slf4j.Logger;
 
@@ -33,7 +32,8 @@ import org.slf4j.Logger;
  */
 final class StoreClock implements AsyncClock, Extension {
     private static final Logger LOG = OneLineLogger.of(StoreClock.class);
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<StoreClock> ID = new PerSystemExtensionId<>(system -> new StoreClock(
+            CassandraSession.of(system), AsyncClock.system(NodeThreads.of(system)), JournalMetrics.of(system)));
     private static final String NOW = "SELECT toUnixTimestamp(now()) FROM system.local";
     private static final int SAMPLE_COUNT = 3;
     private static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -152,13 +152,5 @@ final class StoreClock implements AsyncClock, Extension {
 
     private long monotonicMillis() {
         return Math.floorDiv(local.nanos(), 1_000_000);
-    }
-
-    private static final class Id extends AbstractExtensionId<StoreClock> {
-        @Override
-        public StoreClock createExtension(ExtendedActorSystem system) {
-            return new StoreClock(
-                    CassandraSession.of(system), AsyncClock.system(NodeThreads.of(system)), JournalMetrics.of(system));
-        }
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.persistence.plugin;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import java.util.HashSet;
@@ -12,7 +13,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -27,7 +27,8 @@ public final class LostWriteRegistry implements Extension {
     static final String SETTING = "muster.accepted-losses";
 
     private static final Logger LOG = OneLineLogger.of(LostWriteRegistry.class);
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<LostWriteRegistry> ID =
+            new PerSystemExtensionId<>(LostWriteRegistry::new);
     private static final String ACCEPT_ALL = "*";
     /**
      * The maximum number of losses that are remembered. Further losses still fail their operation, and are logged each
@@ -109,12 +110,5 @@ public final class LostWriteRegistry implements Extension {
         return lossesById.values().stream()
                 .findFirst()
                 .map(first -> new StoreFault(StoreFault.Kind.DAMAGED, first.getMessage() + others));
-    }
-
-    private static final class Id extends AbstractExtensionId<LostWriteRegistry> {
-        @Override
-        public LostWriteRegistry createExtension(ExtendedActorSystem system) {
-            return new LostWriteRegistry(system);
-        }
     }
 }

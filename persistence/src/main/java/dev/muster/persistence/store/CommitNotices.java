@@ -1,13 +1,12 @@
 package dev.muster.persistence.store;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,8 @@ public final class CommitNotices implements Extension {
     private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofMillis(100);
     private static final long NOTICE_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long QUIET_AFTER_NANOS = Duration.ofSeconds(5).toNanos();
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<CommitNotices> ID =
+            new PerSystemExtensionId<>(system -> new CommitNotices(System::nanoTime));
 
     /** The other members of the cluster. Neither method may block. */
     public interface Peers {
@@ -102,12 +102,5 @@ public final class CommitNotices implements Extension {
     /** Records that a poll has found new events or has failed. Calls no listener. */
     public void markActive() {
         lastActiveNanos = nanoClock.getAsLong();
-    }
-
-    private static final class Id extends AbstractExtensionId<CommitNotices> {
-        @Override
-        public CommitNotices createExtension(ExtendedActorSystem system) {
-            return new CommitNotices(System::nanoTime);
-        }
     }
 }

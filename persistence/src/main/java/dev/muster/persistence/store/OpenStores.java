@@ -1,12 +1,12 @@
 package dev.muster.persistence.store;
 
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -17,7 +17,7 @@ import org.apache.pekko.persistence.SnapshotSelectionCriteria;
  * Thread safe.
  */
 public final class OpenStores implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<OpenStores> ID = new PerSystemExtensionId<>(OpenStores::new);
     private static final String PROBE_ID = "muster:probe";
 
     private final ExtendedActorSystem system;
@@ -55,12 +55,5 @@ public final class OpenStores implements Extension {
         return CompletableFuture.allOf(stores.values().stream()
                 .map(store -> store.snapshots().delete(PROBE_ID, SnapshotSelectionCriteria.latest()))
                 .toArray(CompletableFuture<?>[]::new));
-    }
-
-    private static final class Id extends AbstractExtensionId<OpenStores> {
-        @Override
-        public OpenStores createExtension(ExtendedActorSystem system) {
-            return new OpenStores(system);
-        }
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.membership.Member;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.runtime.feature.NodeServices;
 import java.time.Duration;
 import java.util.List;
@@ -12,10 +13,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.slf4j.Logger;
 
@@ -25,7 +24,7 @@ import org.slf4j.Logger;
  */
 public final class NodeDrain implements Extension {
     private static final Logger LOG = OneLineLogger.of(NodeDrain.class);
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<NodeDrain> ID = new PerSystemExtensionId<>(system -> new NodeDrain());
 
     /** After this time the node is closed, even if the coordinated shutdown has not finished. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(60);
@@ -97,13 +96,6 @@ public final class NodeDrain implements Extension {
             closeNode.run();
         } finally {
             closed.complete(true);
-        }
-    }
-
-    private static final class Id extends AbstractExtensionId<NodeDrain> {
-        @Override
-        public NodeDrain createExtension(ExtendedActorSystem system) {
-            return new NodeDrain();
         }
     }
 }

@@ -1,16 +1,13 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.persistence.reading.StoreReader;
 import dev.muster.runtime.feature.NodeServices;
-import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.bridge.UndeliveredMessages;
+import dev.muster.sharding.bridge.startup.StoreView;
+import dev.muster.sharding.bridge.startup.UndeliveredMessages;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Waits until entities have handled every message that a paused consumer has sent to them. A reset needs this so that
@@ -43,8 +40,7 @@ final class DeliveryBarrier {
         int shardCount = node.sharding().shards(Forwarder.class).size();
         for (int shard = 0; shard < shardCount; shard++) {
             int currentShard = shard;
-            readFromStore(storeAccess ->
-                            UndeliveredMessages.findCandidateForwarders(storeAccess, currentShard, consumerKey + "|"))
+            readFromStore(store -> UndeliveredMessages.findCandidateForwarders(store, currentShard, consumerKey + "|"))
                     .forEach(this::awaitForwarderDrained);
         }
     }
@@ -54,7 +50,7 @@ final class DeliveryBarrier {
         long lastProgressNanos = System.nanoTime();
         while (true) {
             List<String> receivers =
-                    readFromStore(storeAccess -> UndeliveredMessages.findPendingReceivers(storeAccess, forwarderId));
+                    readFromStore(store -> UndeliveredMessages.findPendingReceivers(store, forwarderId));
             if (receivers.isEmpty()) {
                 return;
             }
@@ -81,27 +77,9 @@ final class DeliveryBarrier {
     }
 
     /** Runs a query with a new store reader, because a reader has a single deadline for all of its calls. */
-    private <T> T readFromStore(Function<UndeliveredMessages.StoreAccess, T> query) {
-        try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
-            return query.apply(new StoreReaderAdapter(reader));
-        }
-    }
-
-    private record StoreReaderAdapter(StoreReader reader) implements UndeliveredMessages.StoreAccess {
-        @Override
-        public Optional<SelectedSnapshot> snapshot(String persistenceId) {
-            return reader.readNewestSnapshot(persistenceId);
-        }
-
-        @Override
-        public void replayAfter(String persistenceId, long sequenceNr, Consumer<Object> payloadConsumer) {
-            reader.replay(
-                    persistenceId, sequenceNr + 1, Long.MAX_VALUE, entry -> payloadConsumer.accept(entry.payload()));
-        }
-
-        @Override
-        public Optional<Object> state(String persistenceId) {
-            return reader.readState(persistenceId).map(StoreReader.StoredState::value);
+    private <T> T readFromStore(Function<StoreView, T> query) {
+        try (StoreView store = StoreReaders.openView(node.system())) {
+            return query.apply(store);
         }
     }
 }

@@ -1,13 +1,12 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.runtime.TlsSettings;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 public final class NodeCertificates implements Extension {
-    private static final Id ID = new Id();
+    private static final PerSystemExtensionId<NodeCertificates> ID = new PerSystemExtensionId<>(NodeCertificates::new);
 
     private final ActorSystem system;
     private volatile @Nullable CertificateReloader reloader;
@@ -40,12 +39,5 @@ public final class NodeCertificates implements Extension {
         reloader = started;
         started.startPolling(system);
         return started::stores;
-    }
-
-    private static final class Id extends AbstractExtensionId<NodeCertificates> {
-        @Override
-        public NodeCertificates createExtension(ExtendedActorSystem system) {
-            return new NodeCertificates(system);
-        }
     }
 }

@@ -14,7 +14,7 @@ import java.util.List;
  */
 @Wire(Forwarder.TYPE_NAME)
 public final class Forwarder extends DurableEntity<Forwarder, Forwarder.Position> implements MessageForwarder {
-    static final String TYPE_NAME = "muster-forwarder";
+    public static final String TYPE_NAME = "muster-forwarder";
 
     /**
      * A position in the source's sequence, ordered by run and then by number.

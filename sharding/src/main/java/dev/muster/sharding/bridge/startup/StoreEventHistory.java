@@ -1,9 +1,9 @@
 package dev.muster.sharding.bridge.startup;
 
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.watch.EventHistory;
 import dev.muster.sharding.foundation.watch.ResultPage;
 import java.util.concurrent.CancellationException;

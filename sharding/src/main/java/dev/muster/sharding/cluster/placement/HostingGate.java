@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;

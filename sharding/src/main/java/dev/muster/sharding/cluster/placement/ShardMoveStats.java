@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;

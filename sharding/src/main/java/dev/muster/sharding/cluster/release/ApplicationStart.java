@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.time.Duration;

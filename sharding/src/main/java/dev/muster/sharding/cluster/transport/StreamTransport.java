@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;

@@ -3,7 +3,7 @@ package dev.muster.sharding.core.journal;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
 import dev.muster.membership.store.Store;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.core.shard;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.core.entity.OverdueItem;
 import dev.muster.sharding.core.outbox.RepairCommand;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

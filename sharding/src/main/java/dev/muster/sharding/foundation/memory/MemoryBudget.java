@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.memory;
 
 import com.typesafe.config.Config;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;

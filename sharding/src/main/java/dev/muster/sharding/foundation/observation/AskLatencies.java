@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.observation;
 
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;

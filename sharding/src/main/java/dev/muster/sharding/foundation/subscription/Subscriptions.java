@@ -1,12 +1,12 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.AskRegistry;

@@ -3,7 +3,7 @@ package dev.muster.sharding.foundation.threads;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

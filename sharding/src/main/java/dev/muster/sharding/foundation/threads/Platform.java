@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.threads;
 
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.sharding.foundation.codec.PerSystemExtensionId;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;

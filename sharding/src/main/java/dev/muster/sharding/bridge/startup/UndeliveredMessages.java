@@ -1,16 +1,15 @@
-package dev.muster.sharding.bridge;
+package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Finds the messages that {@link Forwarder}s have stored but not yet delivered.
@@ -20,20 +19,10 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  * release wrote it and whether the forwarder is active. This class reads only the store, so it activates no entity.
  */
 public final class UndeliveredMessages {
-    /** Blocking, read-only access to the store that does not take the journal fence. */
-    public interface StoreAccess {
-        Optional<SelectedSnapshot> snapshot(String persistenceId);
-
-        /** Passes the payloads of all journal entries after the given sequence number to the consumer. */
-        void replayAfter(String persistenceId, long sequenceNr, Consumer<Object> payloadConsumer);
-
-        Optional<Object> state(String persistenceId);
-    }
-
     private UndeliveredMessages() {}
 
     /** Returns the ids with this prefix of all forwarders in a shard that may have undelivered messages. */
-    public static Set<String> findCandidateForwarders(StoreAccess storeAccess, int shard, String idPrefix) {
+    public static Set<String> findCandidateForwarders(StoreView store, int shard, String idPrefix) {
         String scheduleId = WakeupScheduleActor.persistenceId(Forwarder.TYPE_NAME, shard);
         Set<String> ids = new TreeSet<>();
         Consumer<Object> collectIds = stored -> ((WakeupEntries) stored)
@@ -41,18 +30,22 @@ public final class UndeliveredMessages {
                         .map(WakeupEntries.Entry::entityId)
                         .filter(id -> id.startsWith(idPrefix))
                         .forEach(ids::add);
-        storeAccess.snapshot(scheduleId).ifPresent(first -> {
+        store.readLatestSnapshot(scheduleId).ifPresent(first -> {
             collectIds.accept(first.snapshot());
-            storeAccess.replayAfter(scheduleId, first.metadata().sequenceNr(), collectIds);
+            store.replay(
+                    scheduleId,
+                    first.metadata().sequenceNr() + 1,
+                    Long.MAX_VALUE,
+                    entry -> collectIds.accept(entry.payload()));
             // Read the snapshot again, because a newer one may have replaced journal entries before they were replayed.
-            storeAccess.snapshot(scheduleId).ifPresent(latest -> collectIds.accept(latest.snapshot()));
+            store.readLatestSnapshot(scheduleId).ifPresent(latest -> collectIds.accept(latest.snapshot()));
         });
         return ids;
     }
 
     /** Returns the receiver of each of a forwarder's messages whose reply has not been stored yet. */
-    public static List<String> findPendingReceivers(StoreAccess storeAccess, String forwarderId) {
-        return storeAccess.state(TypeStorage.persistenceIdOf(Forwarder.TYPE_NAME, forwarderId)).stream()
+    public static List<String> findPendingReceivers(StoreView store, String forwarderId) {
+        return store.readState(TypeStorage.persistenceIdOf(Forwarder.TYPE_NAME, forwarderId)).stream()
                 .flatMap(stored -> ((StoredState) stored).deliveryState().entries().stream())
                 .filter(DeliveryEntry.OutgoingMessage.class::isInstance)
                 .map(entry -> ((DeliveryEntry.OutgoingMessage) entry).to().toString())

@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.membership.threads;
 
 import java.util.function.Function;
 import org.apache.pekko.actor.AbstractExtensionId;
