@@ -47,9 +47,12 @@ final class SignalHandler<P> {
                 .findFirst()
                 .orElse(null);
         if (step == null) {
-            return new Effect.Reject<>(context.name() + " is not waiting for a signal at the step ["
-                    + steps.get(0).name() + "]: "
-                    + (progress.phase() == SagaPhase.NEW ? "it has not been started" : context.status()));
+            String reason = context.name() + " is not waiting for a signal at the step ["
+                    + steps.get(0).name() + "]";
+            return new Effect.Reject<>(
+                    progress.phase() == SagaPhase.NEW
+                            ? reason + ": it has not been started"
+                            : WorkflowMarker.withStatus(reason, context.status()));
         }
         // A step that is stuck may not have checked its condition yet, so its next attempt decides about the signal.
         boolean mustStore =
@@ -94,8 +97,8 @@ final class SignalHandler<P> {
         try {
             context.encodeOwnRequest(signal);
         } catch (UnserializableMessage unstorable) { // A sender on this node has not encoded the signal.
-            return new Effect.Reject<>(
-                    context.name() + " cannot store the signal for [" + step.name() + "]: " + unstorable.getMessage());
+            return new Effect.Reject<>(context.name() + WorkflowMarker.UNSTORABLE_SIGNAL.afterName() + step.name()
+                    + "]: " + unstorable.getMessage());
         }
         List<String> arrivalOrder = new ArrayList<>(saga.flow().earlySignals());
         boolean replacesOther = replaced != null && !replaced.equals(name);

@@ -9,16 +9,11 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.saga.WorkflowState;
-import java.util.regex.Pattern;
 
 /** The rejections with a code that a workflow's built-in requests can get. */
 final class WorkflowRejections {
     private static final String PLAN_MISMATCH = "plan-mismatch";
     private static final String UNDONE = "workflow-undone";
-
-    /** Matches a workflow's own rejections that have no code. Earlier releases send them too, so only the text tells. */
-    private static final Pattern BUILT_IN_REASON = Pattern.compile(": WorkflowStatus\\[phase="
-            + "|] (cannot store (its plan:|the signal for \\[)|is waiting for the result of the step \\[)");
 
     private WorkflowRejections() {}
 
@@ -48,7 +43,7 @@ final class WorkflowRejections {
         boolean isBuiltIn = code.equals(PLAN_MISMATCH)
                 || code.equals(WorkflowRuntime.UNKNOWN_CODE)
                 || FailureCodec.isUndeliveredReason(reason)
-                || BUILT_IN_REASON.matcher(reason).find();
+                || WorkflowMarker.occursIn(reason);
         return isBuiltIn ? "" : codeOrDefault(code);
     }
 

@@ -186,10 +186,10 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
                         + run.progress().step() + "], or undo the workflow");
             }
         }
-        return new Effect.Reject<>(
-                (isPreview ? "" : context.name() + " ") + "is waiting for the result of the step [" + step
-                        + "], which may still be a rejection; the step can be skipped only between attempts or "
-                        + "when the workflow is stuck");
+        String waiting = WorkflowMarker.AWAITING_RESULT.afterName();
+        return new Effect.Reject<>((isPreview ? waiting.strip() : context.name() + waiting) + step
+                + "], which may still be a rejection; the step can be skipped only between attempts or "
+                + "when the workflow is stuck");
     }
 
     /** A skip to a reminder or a correction does not stand in for the step, if that has had no effect. */
@@ -383,6 +383,7 @@ public final class WorkflowRepairs<P> implements WorkflowRuntime.Repairs {
     }
 
     private <R> Effect<R> reject(String problem) {
-        return new Effect.Reject<>(isPreview ? problem : context.name() + " " + problem + ": " + context.status());
+        return new Effect.Reject<>(
+                isPreview ? problem : WorkflowMarker.withStatus(context.name() + " " + problem, context.status()));
     }
 }

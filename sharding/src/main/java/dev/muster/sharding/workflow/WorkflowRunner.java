@@ -210,7 +210,8 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         try {
             return start(initialStateOf(plan), parent).thenDone();
         } catch (UnserializableMessage unstorable) { // It is thrown before a write is prepared.
-            return new Effect.Reject<>(context().name() + " cannot store its plan: " + unstorable.getMessage());
+            return new Effect.Reject<>(
+                    context().name() + WorkflowMarker.UNSTORABLE_PLAN.afterName() + " " + unstorable.getMessage());
         }
     }
 
@@ -319,9 +320,9 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
                     ? leaveTombstone(state)
                     : host.prepareErase().thenDone();
         }
-        return new Effect.Reject<>(context().name()
-                + (status().isOver() ? " may still be undone by its parent: " : " has not finished yet: ")
-                + status());
+        return new Effect.Reject<>(WorkflowMarker.withStatus(
+                context().name() + (status().isOver() ? " may still be undone by its parent" : " has not finished yet"),
+                status()));
     }
 
     private boolean mayGetRetriedRun(WorkflowState<P> state) {

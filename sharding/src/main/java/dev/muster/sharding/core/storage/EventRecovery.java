@@ -58,12 +58,12 @@ final class EventRecovery implements PagedReplay.Listener {
     private RecoveryPlan plan = RecoveryPlan.ALL_EVENTS;
 
     /** The replay of the current attempt, or null if it has not started. */
-    private @Nullable PagedReplay replay;
+    private @Nullable PagedReplay pages;
 
-    /** The state before any event. It is captured just before the first snapshot or event is applied. */
-    private @Nullable Object initialState;
+    private final Object initialState;
 
-    private long replayedTo;
+    /** Applies what {@link #pages} reads. */
+    private StateReplay replay;
     /**
      * The sequence number at which the entity's previous generation ended, or 0 if recovery has not crossed such an
      * end.
@@ -86,6 +86,8 @@ final class EventRecovery implements PagedReplay.Listener {
         this.storage = storage;
         this.type = storage.type();
         this.instance = instance;
+        this.initialState = instance.behavior().state();
+        this.replay = new StateReplay(type.protocol(), plan, instance.behavior());
         this.restartTask = () -> storage.runLater(this::start);
     }
 
@@ -129,13 +131,11 @@ final class EventRecovery implements PagedReplay.Listener {
         if (isEnded) { // A snapshot that is needed could not be loaded.
             return;
         }
-        replayedTo = plan.replayAfterNr();
-        isLongReplay |= plan.unusedSnapshotsUpTo() - replayedTo >= LONG_HISTORY_EVENTS;
+        isLongReplay |= plan.unusedSnapshotsUpTo() - plan.replayAfterNr() >= LONG_HISTORY_EVENTS;
         if (isLongReplay && isStopRequested) {
             abortIfLongReplay();
         } else if (!isLongReplay || type.rebuildLimiter().tryAcquire(restartTask)) {
             storage.snapshots().startFrom(plan);
-            restoreSnapshot();
             startReplay();
         } else {
             storage.session().close(); // Other entities may recover while this one waits for its turn.
@@ -175,23 +175,19 @@ final class EventRecovery implements PagedReplay.Listener {
         return candidates;
     }
 
-    private void restoreSnapshot() {
+    private void startReplay() {
+        replay = new StateReplay(type.protocol(), plan, instance.behavior());
         Candidate start = plan.startSnapshot();
         if (start != null && start.state() != null) {
-            captureInitialState();
-            instance.behavior().restoreState(start.state());
             instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
         }
-    }
-
-    private void startReplay() {
-        replay = new PagedReplay(
+        pages = new PagedReplay(
                 storage.session(),
                 storage.budget(),
-                Math.max(replayedTo, erasedUpTo) + 1,
+                Math.max(replay.replayedTo(), erasedUpTo) + 1,
                 step -> storage.runLater(() -> runContained(step)),
                 this);
-        replay.start();
+        pages.start();
     }
 
     @Override
@@ -210,10 +206,9 @@ final class EventRecovery implements PagedReplay.Listener {
 
     private void apply(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
-        captureInitialState();
         try {
+            replay.apply(stored, sequenceNr);
             if (stored instanceof StoredEvent event) {
-                instance.behavior().replayEvent(type.protocol().decodeEvent(event.event()));
                 storage.snapshots().onReplayed(event.event());
             } else if (stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
@@ -225,7 +220,6 @@ final class EventRecovery implements PagedReplay.Listener {
             storage.markUnreadable(thrown);
             throw new IllegalStateException("replaying event " + sequenceNr + " failed: " + thrown, thrown);
         }
-        replayedTo = sequenceNr;
         storage.snapshots().count(sequenceNr, stored);
         storage.snapshots()
                 .saveIfDue(
@@ -243,7 +237,7 @@ final class EventRecovery implements PagedReplay.Listener {
 
     /** Fails the recovery, and returns true, if the newest stored item is not the entity's own. */
     private boolean failOnForeignItem() {
-        if (foreignItem == null || foreignItem.sequenceNr() < replayedTo) {
+        if (foreignItem == null || foreignItem.sequenceNr() < replay.replayedTo()) {
             return false;
         }
         failAsUnreadable(foreignItem.toFailure());
@@ -264,7 +258,7 @@ final class EventRecovery implements PagedReplay.Listener {
 
     @Override
     public void onCompleted(long highestSequenceNr) {
-        long lastSequenceNr = Math.max(highestSequenceNr, replayedTo);
+        long lastSequenceNr = Math.max(highestSequenceNr, replay.replayedTo());
         if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem() && !failOnLostEvents(lastSequenceNr)) {
             if (foreignItem != null) {
                 LOG.warn(
@@ -284,7 +278,8 @@ final class EventRecovery implements PagedReplay.Listener {
     @Override
     public void onFailed(Throwable cause) {
         if (cause instanceof DeletedEntriesException deleted
-                && EntityGenerations.hasGenerationEnded(Math.max(replayedTo, erasedUpTo), deleted.deletedTo())) {
+                && EntityGenerations.hasGenerationEnded(
+                        Math.max(replay.replayedTo(), erasedUpTo), deleted.deletedTo())) {
             erasedUpTo = deleted.deletedTo(); // The journal cannot tell an erasure from a loss of needed events.
             resetToInitialState();
             start();
@@ -294,10 +289,10 @@ final class EventRecovery implements PagedReplay.Listener {
     }
 
     private void cancelReplay() {
-        if (replay != null) {
-            replay.close();
+        if (pages != null) {
+            pages.close();
         }
-        replay = null;
+        pages = null;
     }
 
     /** Runs a step unless the recovery has ended. Upcasts and {@code apply} are user code, and may throw anything. */
@@ -327,14 +322,14 @@ final class EventRecovery implements PagedReplay.Listener {
      * erasure. Returns false if this attempt must stop, because the recovery has started over or failed.
      */
     private boolean tryContinueAfter(long sequenceNr) {
-        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+        if (replay.gapUpTo(sequenceNr) == StateReplay.Gap.ERASURE) {
             previousGenerationEnd = sequenceNr;
-            replayedTo = sequenceNr;
+            replay.skipTo(sequenceNr);
             storage.snapshots().startGeneration(sequenceNr);
             resetToInitialState();
             instance.getOrCreateTracker().startNewGeneration(instance.behavior().now());
         }
-        return sequenceNr <= replayedTo || !retryOrFailOnGap();
+        return sequenceNr <= replay.replayedTo() || !retryOrFailOnGap();
     }
 
     /**
@@ -348,13 +343,13 @@ final class EventRecovery implements PagedReplay.Listener {
             start();
             return true;
         }
-        if (plan.unusedSnapshotsUpTo() <= replayedTo) {
+        if (replay.missingEvents() == StateReplay.Gap.LOST) {
             return false;
         }
         if (failOnForeignItem()) {
             return true;
         }
-        failAsUnreadable(new UnserializableMessage("events from number " + (replayedTo + 1)
+        failAsUnreadable(new UnserializableMessage("events from number " + (replay.replayedTo() + 1)
                 + " on are deleted, and the snapshot that contains them has another state schema or "
                 + "another applyVersion; give the state the next @Wire(version = ...), and convert the "
                 + "previous version with upcastState(...)"));
@@ -363,15 +358,7 @@ final class EventRecovery implements PagedReplay.Listener {
 
     private void resetToInitialState() {
         instance.clearDeliveryState();
-        if (initialState != null) {
-            instance.behavior()
-                    .restoreState(type.protocol().hasMutableState() ? instance.newInitialState() : initialState);
-        }
-    }
 
-    private void captureInitialState() {
-        if (initialState == null) {
-            initialState = instance.behavior().state();
-        }
+        instance.behavior().restoreState(type.protocol().hasMutableState() ? instance.newInitialState() : initialState);
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Envelope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,17 +15,16 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the state that an event-sourced entity would recover, by the rules of {@link EventRecovery}, using an
+ * Computes the state that an event-sourced entity would recover, through an {@link StateReplay} on an
  * instance that is never activated. Only its constructor, its upcasts and {@code apply} run. Not thread safe.
  */
 public final class StateRebuilder {
     private static final int MAX_RETRIES = 20;
 
-    private final TypeStorage type;
     private final EntityBehavior behavior;
     private final Supplier<EntityBehavior> behaviorFactory;
     private final RecoveryPlan plan;
-    private long replayedTo;
+    private final StateReplay replay;
     private boolean isEmpty;
     private boolean hasEvents;
 
@@ -58,17 +58,13 @@ public final class StateRebuilder {
     }
 
     private StateRebuilder(TypeStorage type, RecoveryPlan plan, Supplier<EntityBehavior> behaviorFactory) {
-        this.type = type;
+
         this.plan = plan;
         this.behavior = behaviorFactory.get();
         this.behaviorFactory = behaviorFactory;
-        this.replayedTo = plan.replayAfterNr();
-        Candidate start = plan.startSnapshot();
-        this.isEmpty = start == null;
-        this.snapshotNr = start == null ? 0 : replayedTo;
-        if (start != null && start.state() != null) {
-            behavior.restoreState(start.state());
-        }
+        this.replay = new StateReplay(type.protocol(), plan, behavior);
+        this.isEmpty = plan.startSnapshot() == null;
+        this.snapshotNr = plan.replayAfterNr();
     }
 
     /**
@@ -112,7 +108,7 @@ public final class StateRebuilder {
 
     /** Applies the entries that follow those already applied, and returns whether the state is complete. */
     public boolean catchUp(EventSource eventSource) {
-        handleGapUpTo(eventSource.replay(replayedTo + 1, this::replay));
+        handleGapUpTo(eventSource.replay(replay.replayedTo() + 1, this::replay));
         return failure == null && !hasMissingEvents;
     }
 
@@ -141,17 +137,17 @@ public final class StateRebuilder {
 
     public Result result() {
         if (failure != null) {
-            return new Result(null, replayedTo, failure, false);
+            return new Result(null, replay.replayedTo(), failure, false);
         }
         return new Result(
                 behavior.state(),
-                replayedTo,
+                replay.replayedTo(),
                 hasMissingEvents ? "events are missing, and no snapshot contains them" : null,
                 isEmpty && !hasMissingEvents);
     }
 
     private void replay(PersistentRepr stored) {
-        if (failure == null && stored.sequenceNr() <= replayedTo) {
+        if (failure == null && stored.sequenceNr() <= replay.replayedTo()) {
             failure = "two owners have stored an event with the number " + stored.sequenceNr();
         }
         handleGapUpTo(stored.sequenceNr() - 1);
@@ -159,11 +155,10 @@ public final class StateRebuilder {
             return;
         }
         try {
-            if (!(stored.payload() instanceof StoredDeliveryState)) {
-                behavior.replayEvent(type.decodeEvent(stored.payload()));
-                hasEvents = true;
+            if (!(stored.payload() instanceof Envelope entry)) {
+                throw UnreadableData.foreignDataFailure("it", stored.payload());
             }
-            replayedTo = stored.sequenceNr();
+            hasEvents |= replay.apply(entry, stored.sequenceNr());
             isEmpty = false;
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
             failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;
@@ -171,23 +166,24 @@ public final class StateRebuilder {
     }
 
     private void handleGapUpTo(long sequenceNr) {
-        if (failure != null || sequenceNr <= replayedTo) {
+        StateReplay.Gap gap = replay.gapUpTo(sequenceNr);
+        if (failure != null || gap == StateReplay.Gap.NONE) {
             return;
         }
-        if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+        if (gap == StateReplay.Gap.ERASURE) {
             behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
             isEmpty = true;
             hasEvents = false;
             snapshotNr = 0;
         } else {
             hasMissingEvents = true;
-            if (plan.unusedSnapshotsUpTo() > replayedTo) {
-                failure = "events from number " + (replayedTo + 1)
+            if (gap == StateReplay.Gap.IN_UNUSABLE_SNAPSHOT) {
+                failure = "events from number " + (replay.replayedTo() + 1)
                         + " on are deleted, and the snapshot that contains them has another state schema"
                         + " or was not written by Muster";
             }
         }
-        replayedTo = sequenceNr;
+        replay.skipTo(sequenceNr);
     }
 
     private static List<Candidate> loadSnapshotCandidates(

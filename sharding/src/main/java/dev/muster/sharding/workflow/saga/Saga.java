@@ -460,7 +460,7 @@ public final class Saga {
     private void recordFailure(String reason, boolean marksStuck) {
         shouldRunStepFunction = false;
         failures++;
-        lastFailure = normalizeReason(reason);
+        lastFailure = normalizeReason(SagaProgress.asFailure(reason));
         isStuck = marksStuck;
         awaited = AwaitedInput.RETRY;
     }

@@ -40,6 +40,7 @@ public record SagaProgress(
     public static final SagaProgress NOT_STARTED =
             new SagaProgress(SagaPhase.NEW, "", AwaitedInput.NONE, 0, 0, 0, "", false, false, "", List.of(), List.of());
 
+    // These two are part of the storage format, and must never be reworded.
     private static final String LIMIT_WAIT_PREFIX = "waiting for the rate limit [";
     private static final String FAILURE_SEPARATOR = "]; last failure: ";
 
@@ -81,6 +82,11 @@ public record SagaProgress(
 
     static String withLimitWait(String limitName, String lastFailure) {
         return LIMIT_WAIT_PREFIX + limitName + (lastFailure.isEmpty() ? "]" : FAILURE_SEPARATOR + lastFailure);
+    }
+
+    /** Keeps a failure that quotes the status of another workflow from being taken for a wait. */
+    static String asFailure(String reason) {
+        return reason.startsWith(LIMIT_WAIT_PREFIX) ? "failed: " + reason : reason;
     }
 
     static String withoutLimitWait(String trouble) {

@@ -1,0 +1,72 @@
+package dev.muster.sharding.core.storage;
+
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+
+/**
+ * Computes the state of an event-sourced entity from a snapshot and the journal entries that follow it. An activation
+ * and a view use the same rules for that, so a row shows the state that the entity would recover. Not thread safe.
+ */
+final class StateReplay {
+    private final TypeProtocol protocol;
+    private final RecoveryPlan plan;
+    private final EntityBehavior behavior;
+    private long replayedTo;
+
+    /** What it means that the journal has no entries in a range of numbers. */
+    enum Gap {
+        NONE,
+        /** The entity was erased, and continues from its initial state. */
+        ERASURE,
+        /** The events are only in a snapshot that cannot be used, so the state cannot be computed. */
+        IN_UNUSABLE_SNAPSHOT,
+        /** The store was damaged. The entity continues without the events. */
+        LOST
+    }
+
+    /** Starts from the plan's snapshot. The behavior must have its initial state. */
+    StateReplay(TypeProtocol protocol, RecoveryPlan plan, EntityBehavior behavior) {
+        this.protocol = protocol;
+        this.plan = plan;
+        this.behavior = behavior;
+        this.replayedTo = plan.replayAfterNr();
+        Candidate start = plan.startSnapshot();
+        if (start != null && start.state() != null) {
+            behavior.restoreState(start.state());
+        }
+    }
+
+    long replayedTo() {
+        return replayedTo;
+    }
+
+    /** Judges the numbers after the last entry, up to and including {@code sequenceNr}. */
+    Gap gapUpTo(long sequenceNr) {
+        if (sequenceNr <= replayedTo) {
+            return Gap.NONE;
+        } else if (EntityGenerations.hasGenerationEnded(replayedTo, sequenceNr)) {
+            return Gap.ERASURE;
+        }
+        return missingEvents();
+    }
+
+    /** Judges a gap after the last entry that is not an erasure. */
+    Gap missingEvents() {
+        return plan.unusedSnapshotsUpTo() > replayedTo ? Gap.IN_UNUSABLE_SNAPSHOT : Gap.LOST;
+    }
+
+    void skipTo(long sequenceNr) {
+        replayedTo = sequenceNr;
+    }
+
+    /** Applies an entry, and returns whether it is an event. Throws whatever an upcast or {@code apply} throws. */
+    boolean apply(Envelope entry, long sequenceNr) {
+        if (entry instanceof StoredEvent event) {
+            behavior.replayEvent(protocol.decodeEvent(event.event()));
+        }
+        replayedTo = sequenceNr;
+        return entry instanceof StoredEvent;
+    }
+}
