@@ -287,7 +287,7 @@ public final class Activation extends EntityMailbox {
             case REFUSE_QUEUED_AS_START_FAILED ->
                 answerQueued(request -> rejector().rejectStartFailed(request, causeOf(subject)));
             case REFUSE_QUEUED_AS_STOPPED -> answerQueued(rejector()::rejectStopped);
-            case REFUSE_QUEUED_DURING_BACKOFF -> answerQueued(rejector()::rejectDuringBackoff);
+            case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
             case CLEAR_QUEUE -> removeQueue();
 
             case OCCUPY_CAPACITY -> occupyCapacity();
@@ -483,6 +483,8 @@ public final class Activation extends EntityMailbox {
     private void refuseDuringBackoff(@Nullable Object message) {
         if (message instanceof FeatureInput command) {
             command.refuse("the entity is in restart backoff after repeated failures; try again");
+        } else if (message instanceof RequestDelivery tell && tell.replyTo().isOneWay()) {
+            getOrCreateQueue().stashDuringBackoff(tell);
         } else {
             rejector().rejectDuringBackoff((RequestDelivery) Objects.requireNonNull(message));
         }
@@ -497,9 +499,17 @@ public final class Activation extends EntityMailbox {
     }
 
     private void answerQueued(Consumer<RequestDelivery> answer) {
+        forEachQueued(message -> {
+            if (message instanceof RequestDelivery request) {
+                answer.accept(request);
+            }
+        });
+    }
+
+    private void forEachQueued(Consumer<Object> action) {
         InputQueue queue = removeQueue();
         if (queue != null) {
-            queue.drainRequests(answer);
+            queue.drain(action);
         }
     }
 

@@ -33,10 +33,13 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
 
     @Override
     public boolean canRestart() {
-        return mailbox.entities()
-                .restartTracker()
-                .failureStreak(mailbox.entityId())
-                .canRestart(mailbox.platform().nanoTime());
+        InputQueue queue = mailbox.queueIfPresent();
+        return isShardStopping()
+                || (queue != null && queue.stash().hasBackedOffTells())
+                || mailbox.entities()
+                        .restartTracker()
+                        .failureStreak(mailbox.entityId())
+                        .canRestart(mailbox.platform().nanoTime());
     }
 
     @Override

@@ -117,6 +117,11 @@ final class InputQueue {
         }
     }
 
+    void stashDuringBackoff(RequestDelivery tell) {
+        stashOrRefuse(tell);
+        stash.markBackedOff();
+    }
+
     /** Keeps a request that has to wait at the head of the backlog. */
     void block(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {
@@ -180,12 +185,14 @@ final class InputQueue {
         }
     }
 
-    /** Passes all requests to {@code answer}, in order. The queue must not be used afterward. */
-    void drainRequests(Consumer<RequestDelivery> answer) {
+    /** Passes all messages to {@code action}, in order. The queue must not be used afterward. */
+    void drain(Consumer<Object> action) {
         if (backlog != null) {
-            backlog.drain().forEach(answer);
+            backlog.drain().forEach(action);
         }
-        stash.drainRequests(answer);
+        for (Object next = stash.poll(); next != null; next = stash.poll()) {
+            action.accept(next);
+        }
     }
 
     private long nowNanos() {

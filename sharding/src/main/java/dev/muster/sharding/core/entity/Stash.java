@@ -4,15 +4,14 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers an entity's messages, in order, while it recovers or writes. Once {@value #MAX_REQUESTS} requests are
- * buffered, further asks are rejected. Polls are counted separately. A tell is always accepted, because its sender
- * would not learn of a rejection; the memory budget applies to all. The entity's internal messages are bounded at their source: one for each
- * timer, and one for each pending pipe. Not thread safe: the entity's activation owns it.
+ * Buffers an entity's messages, in order, while it recovers, writes or backs off. Once {@value #MAX_REQUESTS} asks are
+ * buffered, further ones are rejected. Polls are counted separately. A tell is always accepted, because its sender
+ * would not learn of a rejection; the memory budget applies to all. The entity's internal messages are bounded at their
+ * source: one for each timer, and one for each pending pipe. Not thread safe: the entity's activation owns it.
  */
 final class Stash {
     static final int MAX_REQUESTS = 1000;
@@ -20,12 +19,17 @@ final class Stash {
     private final Deque<Object> messages = new ArrayDeque<>();
     private int requestCount;
     private int pollCount;
+    private int askCount;
+
+    /** How many of the oldest requests have waited for a restart backoff. */
+    private int backedOffCount;
+
     private long bytes;
 
     /** Adds a message. Returns false if it is an ask and the stash is full, in which case the caller must reject it. */
     boolean offer(Object message) {
         if (message instanceof RequestDelivery delivery) {
-            int sameKind = delivery.key() instanceof WatchKey ? pollCount : requestCount - pollCount;
+            int sameKind = delivery.key() instanceof WatchKey ? pollCount : askCount;
             if (sameKind >= MAX_REQUESTS && !delivery.replyTo().isOneWay()) {
                 return false;
             }
@@ -69,7 +73,12 @@ final class Stash {
 
     private void count(RequestDelivery delivery, int sign) {
         requestCount += sign;
-        pollCount += delivery.key() instanceof WatchKey ? sign : 0;
+        if (delivery.key() instanceof WatchKey) {
+            pollCount += sign;
+        } else if (!delivery.replyTo().isOneWay()) {
+            askCount += sign;
+        }
+        backedOffCount = Math.max(0, backedOffCount + sign * Integer.signum(backedOffCount));
         bytes += (long) sign * delivery.estimatedBytes();
     }
 
@@ -95,14 +104,12 @@ final class Stash {
         return requestCount;
     }
 
-    /**
-     * Empties the stash, passing each request to {@code action} in order. The entity's internal messages are discarded.
-     */
-    void drainRequests(Consumer<RequestDelivery> action) {
-        for (Object next = poll(); next != null; next = poll()) {
-            if (next instanceof RequestDelivery delivery) {
-                action.accept(delivery);
-            }
-        }
+    /** Notes that the stashed requests are waiting for a restart backoff. */
+    void markBackedOff() {
+        backedOffCount = requestCount;
+    }
+
+    boolean hasBackedOffTells() {
+        return backedOffCount > 0;
     }
 }

@@ -18,7 +18,7 @@ public interface Conditions {
 
     boolean isPastStopDeadline();
 
-    /** Returns false while earlier failures delay the next start. */
+    /** Returns false while earlier failures delay the next start. They delay no hand-off, and a tell only once. */
     boolean canRestart();
 
     /** Returns whether any request or poll is waiting in the stash or the backlog. */

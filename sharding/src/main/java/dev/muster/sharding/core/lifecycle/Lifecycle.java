@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs
- * are handled only in ACTIVE. They are stashed while the entity waits for a store, and refused in BACKING_OFF. A write
- * that the store rejects restarts the entity, like a failed handler. Without a node lease, an entity neither takes the
- * journal fence nor runs
+ * are handled only in ACTIVE. They are stashed while the entity waits for a store. BACKING_OFF refuses all but tells,
+ * whose senders would not learn of it. A write that the store rejects restarts the entity, like a failed handler.
+ * Without a node lease, an entity neither takes the journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
  * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request.
  *
@@ -130,7 +130,7 @@ public final class Lifecycle {
 
     /** Returns whether stashed messages can be passed to {@link #receive} without being stashed again. */
     public boolean canUnstash() {
-        return phase == Phase.ACTIVE || phase == Phase.DORMANT || phase == Phase.BACKING_OFF;
+        return phase == Phase.ACTIVE || phase == Phase.DORMANT;
     }
 
     /** Decides what happens to the next message of the mailbox or the stash. */
@@ -228,12 +228,23 @@ public final class Lifecycle {
             // The timer of an earlier backoff may fire first. The mailbox would then close, and drop the later timer.
             Input command = input == Control.END_BACKOFF ? Objects.requireNonNull(afterBackoff) : input;
             moveTo(Phase.INACTIVE);
-            return receiveWhileInactive(command, conditions);
+            return conditions.hasQueuedRequests()
+                    ? startForTells(command, conditions)
+                    : receiveWhileInactive(command, conditions);
         }
         if (input instanceof Request || input == Poll.POLL) {
             return List.of(Output.REFUSE_DURING_BACKOFF);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
+    }
+
+    /** Starts the entity for the tells that have waited for its backoff, also if its shard is about to move. */
+    private List<Output> startForTells(Input command, Conditions conditions) {
+        purpose = revives(command) || conditions.hasQueuedCommands() ? Purpose.SERVE : Purpose.PROBE;
+        isErasureUnconfirmed |= command == Control.RESUME_ERASURE;
+        isRegisteringForRequests = command != Control.ACTIVATE;
+        pendingPassivation = conditions.isShardStopping() ? Control.PASSIVATE : null;
+        return start(conditions);
     }
 
     private List<Output> receiveWhileAwaitingLease(Input input, Conditions conditions) {
@@ -278,7 +289,7 @@ public final class Lifecycle {
 
     private List<Output> start(Conditions conditions) {
         if (!conditions.canRestart()) {
-            return backOff(shouldBeRemembered(conditions));
+            return concat(backOff(shouldBeRemembered(conditions)), List.of(Output.REFUSE_QUEUED_DURING_BACKOFF));
         }
         return concat(
                 List.of(Output.OCCUPY_CAPACITY),

@@ -15,9 +15,10 @@ public enum Output {
      * which is stashed first in line, or if its handler's outputs have to wait for an active entity.
      */
     SERVE_READ,
-    /** Keeps it until the entity is active, dormant or backing off. */
+    /** Keeps it until the entity is active or dormant. */
     STASH,
     REFUSE_AS_STOPPED,
+    /** Stashes a tell instead. */
     REFUSE_DURING_BACKOFF,
     REFUSE_WITHOUT_LEASE,
     COUNT_AS_UNDELIVERED,
@@ -26,6 +27,7 @@ public enum Output {
 
     REFUSE_QUEUED_AS_START_FAILED,
     REFUSE_QUEUED_AS_STOPPED,
+    /** Passes each of them to {@link Lifecycle#receive} again. */
     REFUSE_QUEUED_DURING_BACKOFF,
     /** Drops the messages that the previous instance had arranged for itself. */
     CLEAR_QUEUE,
