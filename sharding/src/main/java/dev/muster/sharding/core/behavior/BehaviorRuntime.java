@@ -186,7 +186,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public void markWriteStarted() {
-        behavior.sideEffects().markWriteStarted();
+        behavior.markWriteStarted();
     }
 
     @Override

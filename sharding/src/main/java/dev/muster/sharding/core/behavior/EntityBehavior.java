@@ -536,6 +536,21 @@ public final class EntityBehavior {
         }
     }
 
+    /**
+     * Records that the entity's code has created a write. A constructor may create one for its handlers to return.
+     *
+     * @throws IllegalStateException if any other code than a handler has done so, because nothing would perform it
+     */
+    void markWriteStarted() {
+        if (environment != null && !sideEffects.isInHandler(environment.currentThread())) {
+            throw new IllegalStateException(
+                    handlers.typeName() + " [" + id
+                            + "] called persist(...), save(...) or forget() outside a handler, so"
+                            + " nothing would be stored or erased; send self() a request, and return the write from its handler");
+        }
+        sideEffects.markWriteStarted();
+    }
+
     /** Keeps a message that the entity waits for from passing on state that has not been committed. */
     public void forbidWaiting() {
         isWaitingForbidden = true;

@@ -25,6 +25,8 @@ public final class SideEffectCollector {
      * effect.
      */
     private boolean hasStartedWrite;
+
+    private boolean isHandlerRunning;
     /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
     private @Nullable DeferredReplyQueue deferredReplyQueue;
     /** The entries that the running handler stores along with its events or state. Null until there is one. */
@@ -66,6 +68,10 @@ public final class SideEffectCollector {
      */
     public void markWriteStarted() {
         hasStartedWrite = true;
+    }
+
+    boolean isInHandler(Object callingThread) {
+        return runningThread == callingThread && isHandlerRunning;
     }
 
     /** Records the queue in which the current request waits for its reply. */
@@ -115,7 +121,9 @@ public final class SideEffectCollector {
         hasStartedWrite = false;
         deferredReplyQueue = null;
         currentRequest = request.getClass();
+        isHandlerRunning = true;
         Effect<?> effect = handler.get();
+        isHandlerRunning = false;
         boolean isWrite = effect instanceof Effect.Write<?, ?>
                 || effect instanceof Effect.Save<?, ?>
                 || effect instanceof Effect.Forget<?, ?>;
@@ -163,6 +171,7 @@ public final class SideEffectCollector {
     /** Marks the end of user code and discards any side effects that were not drained. */
     void endUserCode() {
         runningThread = null;
+        isHandlerRunning = false;
         attachedEntries = null;
         outputs = null;
     }
