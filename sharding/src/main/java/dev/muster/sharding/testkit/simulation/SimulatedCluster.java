@@ -109,6 +109,7 @@ public final class SimulatedCluster implements AutoCloseable {
         actorSystem.setStore(store);
         scheduler.setOnClockAdvanced(this::sweepShardsIfDue);
         scheduler.setAfterStep(this::finishStep);
+        scheduler.setCallingNode(() -> runningTask == null ? null : callingNode());
         scheduler.setCanPostponeHeartbeats(() -> subscribingNodes().stream()
                 .allMatch(node -> node.openPolls().findLaggingSources().isEmpty()));
         testNodes.add(newMember(SimulatedNode.TEST_INDEX, application));
@@ -196,6 +197,8 @@ public final class SimulatedCluster implements AutoCloseable {
         runningTask = new RunningTask(node, scheduler.threadToken());
         try {
             task.run();
+        } catch (VirtualScheduler.NodeStopped stopped) {
+            // The task has ended with its process.
         } finally {
             runningTask = outer;
         }

@@ -74,6 +74,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private final PriorityQueue<Timer> heartbeats = new PriorityQueue<>();
     private boolean isSchedulingHeartbeat;
     private BooleanSupplier canPostponeHeartbeats = () -> false;
+    private Supplier<@Nullable SimulatedNode> callingNode = () -> null;
     /** When the latest run began, or the latest timer fired that is not a heartbeat. */
     private long busyAtNanos;
 
@@ -103,6 +104,15 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private Object threadToken = new Object();
     /** An error of a recursive run. The user code in between may have caught it, so the outer run throws it again. */
     private @Nullable Error nestedError;
+
+    /** Unwinds code that was waiting when its node stopped. It is an error, so that no retry loop catches it. */
+    static final class NodeStopped extends Error {
+        private static final long serialVersionUID = 1L;
+
+        NodeStopped() {
+            super("its node has stopped", null, false, false);
+        }
+    }
 
     private static final class Timer implements Cancellable, Comparable<Timer> {
         private long dueNanos;
@@ -146,6 +156,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         generation.incrementAndGet();
         timers.clear();
         heartbeats.clear();
+        callingNode = () -> null;
         canPostponeHeartbeats = () -> false;
         wallClockOrigin = START;
         nowNanos = 0;
@@ -172,6 +183,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     /** Sets the condition under which no subscription is waiting for a heartbeat in order to recover. */
     void setCanPostponeHeartbeats(BooleanSupplier condition) {
         canPostponeHeartbeats = condition;
+    }
+
+    /** Sets the source of the node whose code is running, so that its waits can end with it. */
+    void setCallingNode(Supplier<@Nullable SimulatedNode> source) {
+        callingNode = source;
     }
 
     /** Sets the action that runs after each step, which is a timer and all the tasks that it made ready. */
@@ -460,11 +476,17 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
         if (!isLoopThread()) {
             return timeoutNanos;
         }
-        if (!future.isDone()
-                && !runUntil(future::isDone, hasTimeout ? timeoutNanos : MAX_WAIT.toNanos())
+        SimulatedNode node = callingNode.get();
+        BooleanSupplier hasStopped = () -> node != null && !node.isRunning();
+        BooleanSupplier isOver = () -> future.isDone() || hasStopped.getAsBoolean();
+        if (!isOver.getAsBoolean()
+                && !runUntil(isOver, hasTimeout ? timeoutNanos : MAX_WAIT.toNanos())
                 && !hasTimeout) {
             throw fail("A future did not complete within a day of virtual time. The kit does not wait for"
                     + " other threads, so it must depend only on entities and on stages that the test completes");
+        }
+        if (!future.isDone() && hasStopped.getAsBoolean()) {
+            throw new NodeStopped();
         }
         return 0;
     }
