@@ -31,6 +31,7 @@ public final class RetryingAsk<R> {
 
     private final AskRegistry asks;
     private final Attempts<R> attempts;
+    private final long startNanos;
     private final long deadlineNanos;
     private final Result<R> result;
 
@@ -60,7 +61,8 @@ public final class RetryingAsk<R> {
         this.result = new Result<>(asks.platform(), activity);
         this.asks = asks;
         this.attempts = attempts;
-        this.deadlineNanos = asks.platform().nanoTime() + clamp(totalTimeout).toNanos();
+        this.startNanos = asks.platform().nanoTime();
+        this.deadlineNanos = startNanos + clamp(totalTimeout).toNanos();
     }
 
     private static Duration clamp(Duration timeout) {
@@ -155,13 +157,31 @@ public final class RetryingAsk<R> {
         }
         Throwable ambiguous = lastAmbiguousFailure;
         if (ambiguous != null && !isAmbiguous(lastFailure) && !coversEarlierAttempts(lastFailure)) {
-            ambiguous.addSuppressed(lastFailure);
-            result.completeExceptionally(ambiguous);
+            Throwable reported = forWholeCall(ambiguous);
+            reported.addSuppressed(lastFailure);
+            result.completeExceptionally(reported);
         } else if (wasParked && lastFailure instanceof EntityException typed) {
-            result.completeExceptionally(RequestFailure.afterParkedAttempt(typed));
+            result.completeExceptionally(forWholeCall(RequestFailure.afterParkedAttempt(typed)));
         } else {
-            result.completeExceptionally(lastFailure);
+            result.completeExceptionally(forWholeCall(lastFailure));
         }
+    }
+
+    /** Gives a timeout the time that the caller has waited, instead of that of one attempt. */
+    private Throwable forWholeCall(Throwable failure) {
+        if (!(failure instanceof AskTimeout last)) {
+            return failure;
+        }
+        long waitedNanos = Math.min(asks.platform().nanoTime() - startNanos, deadlineNanos - startNanos);
+        return new AskTimeout(
+                new AskTimeout.Circumstances(
+                        last.entity(),
+                        last.request(),
+                        Duration.ofNanos(waitedNanos),
+                        last.shard(),
+                        last.owner().orElse(null),
+                        last.progress()),
+                last.outcome());
     }
 
     private static boolean isAmbiguous(Throwable failure) {
