@@ -25,6 +25,9 @@ final class SignalHandler<P> {
     private final SagaProgress progress;
     private final Request<?, ?> signal;
 
+    /** The stored signal that each step will use, by its name. */
+    private final Map<String, String> storedByStep = new HashMap<>();
+
     SignalHandler(WorkflowContext<P> context, Request<?, ?> signal) {
         this.context = context;
         this.transition = new Transition<>(context, context.storedState());
@@ -41,6 +44,7 @@ final class SignalHandler<P> {
                 return store(step, stored, null);
             }
         }
+        assignStoredSignals();
         StepDefinition<P, ?> step = steps.stream()
                 .sorted(Comparator.comparing(candidate -> !isCurrent(candidate)))
                 .filter(this::accepts)
@@ -57,14 +61,37 @@ final class SignalHandler<P> {
         // A step that is stuck may not have checked its condition yet, so its next attempt decides about the signal.
         boolean mustStore =
                 progress.phase() == SagaPhase.NEW || (isCurrent(step) && step.isConditional() && progress.isStuck());
-        if (!mustStore && !step.hasKeepFunction() && transition.findStoredSignal(step) == null) {
+        String replaced = storedByStep.get(step.name());
+        if (!mustStore && !step.hasKeepFunction() && replaced == null) {
             saga.onSignal(step.name(), context.nowMillis());
             return transition.toWrite().thenDone();
         }
         if (!mustStore && isCurrent(step) && transition.applySignal(signal)) {
             return transition.toWrite().thenDone();
         }
-        return store(step, WorkflowSignals.nameFor(step, signal), transition.findStoredSignal(step));
+
+        return store(
+                step,
+                replaced != null && context.signals().isOfType(replaced, signal.getClass())
+                        ? replaced
+                        : context.signals().nameFor(step, signal, steps),
+                replaced);
+    }
+
+    /** Gives each stored signal to one step: the current one first, and then the others in their order. */
+    private void assignStoredSignals() {
+        Set<String> assigned = new HashSet<>();
+        context.definition().signalSteps().stream()
+                .sorted(Comparator.comparing(step -> !isCurrent(step)))
+                .filter(step -> saga.acceptsSignal(step.name()))
+                .forEach(step -> {
+                    String stored =
+                            context.signals().findStored(step, saga.flow().earlySignals(), assigned);
+                    if (stored != null) {
+                        assigned.add(stored);
+                        storedByStep.put(step.name(), stored);
+                    }
+                });
     }
 
     private boolean isCurrent(StepDefinition<P, ?> step) {
@@ -88,7 +115,7 @@ final class SignalHandler<P> {
         if (progress.phase() == SagaPhase.NEW && context.definition().earlySignalRetention() == null) {
             return false;
         }
-        boolean isTaken = transition.findStoredSignal(step) != null;
+        boolean isTaken = storedByStep.containsKey(step.name());
         return saga.acceptsSignal(step.name()) && (!isTaken || (isCurrent(step) && progress.isStuck()));
     }
 
@@ -105,7 +132,7 @@ final class SignalHandler<P> {
         if (replacesOther) {
             arrivalOrder.remove(replaced);
         }
-        if (WorkflowSignals.isNamedAfterType(name) && !arrivalOrder.contains(name)) {
+        if (WorkflowSignals.isShared(step) && !arrivalOrder.contains(name)) {
             arrivalOrder.add(name);
         }
         saga.setFlow(saga.flow().withEarlySignals(arrivalOrder));

@@ -111,6 +111,11 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
         return steps.get(step);
     }
 
+    /** Returns the steps that wait for any signal, in the order of their declaration. */
+    List<StepDefinition<P, ?>> signalSteps() {
+        return steps.values().stream().filter(step -> !step.signals().isEmpty()).toList();
+    }
+
     /** Returns the steps that wait for a type of signal, in the order of their declaration. */
     public List<StepDefinition<P, ?>> stepsWaitingFor(Class<?> signalType) {
         return steps.values().stream()

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * read these reminders directly and receives the signal this way.
  *
  * <p>The reminder is named after the step for {@code waitFor}. For {@code waitForAny} it is named after the signal's
- * type, because several steps may wait for that type.
+ * type, because several steps may wait for that type. A further signal of that type is named after one of those
+ * steps, where an older version finds it, but serves whichever comes next.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
     private static final String STEP_PREFIX = WorkflowType.REMINDER_PREFIX + "signal ";
@@ -34,9 +35,22 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
     private static final long MIN_REDELIVERY_MILLIS = 10_000;
     private static final long MAX_REDELIVERY_MILLIS = 3_600_000;
 
-    /** Returns the name of the reminder in which a signal for a step is stored. */
-    static String nameFor(StepDefinition<?, ?> step, Object signal) {
-        return step.signals().get(0).keep() == null ? nameForStep(step.name()) : nameForType(signal.getClass());
+    /** Returns the name of the reminder in which to store a new signal that has been accepted for a step. */
+    String nameFor(StepDefinition<?, ?> step, Object signal, List<? extends StepDefinition<?, ?>> waitingSteps) {
+        return !isShared(step)
+                ? nameForStep(step.name())
+                : Stream.concat(
+                                Stream.of(nameForType(signal.getClass())),
+                                Stream.concat(Stream.of(step), waitingSteps.stream())
+                                        .map(other -> nameForStep(other.name())))
+                        .filter(name -> !contains(name))
+                        .findFirst()
+                        .orElse(nameForStep(step.name()));
+    }
+
+    /** Returns whether a step is a {@code waitForAny}, whose signals other steps can use too. */
+    static boolean isShared(StepDefinition<?, ?> step) {
+        return step.signals().get(0).keep() != null;
     }
 
     static String nameForStep(String stepName) {
@@ -49,7 +63,7 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
         return TYPE_PREFIX + WireNames.nameOf(signalType);
     }
 
-    static boolean isNamedAfterType(String name) {
+    private static boolean isNamedAfterType(String name) {
         return name.startsWith(TYPE_PREFIX);
     }
 
@@ -61,21 +75,27 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
     /**
      * Returns the name of the first stored signal that a step could use, or null if there is none.
      *
-     * @param arrivalOrder the stored signals that are named after their type
+     * @param arrivalOrder the stored signals of {@code waitForAny} steps
      * @param used the signals to ignore
      */
     @Nullable
     String findStored(StepDefinition<?, ?> step, List<String> arrivalOrder, Set<String> used) {
         String ownName = nameForStep(step.name());
-        if (contains(ownName) && !used.contains(ownName)) {
+        if (contains(ownName) && !used.contains(ownName) && !arrivalOrder.contains(ownName)) {
             return ownName;
         }
         return arrivalOrder.stream()
                 .filter(name -> contains(name) && !used.contains(name))
-                .filter(name -> step.signals().stream()
-                        .anyMatch(signal -> nameForType(signal.type()).equals(name)))
+                .filter(name -> step.signals().stream().anyMatch(signal -> isOfType(name, signal.type())))
                 .findFirst()
                 .orElse(null);
+    }
+
+    boolean isOfType(String name, Class<?> type) {
+        return isNamedAfterType(name)
+                ? nameForType(type).equals(name)
+                : protocol.isSameRequest(
+                        EntitySchema.stripVersion(findReminder(name).request().name()), type);
     }
 
     /**
@@ -118,8 +138,9 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
                     && (used.contains(name)
                             || !saga.canContinue()
                             || saga.progress().done().stream()
-                                    .anyMatch(
-                                            step -> nameForStep(step).equals(name) && saga.isCompletedForGood(step)))) {
+                                    .anyMatch(step -> nameForStep(step).equals(name)
+                                            && saga.isCompletedForGood(step)
+                                            && !saga.flow().earlySignals().contains(name)))) {
                 write.cancelReminder(name);
             }
         }
