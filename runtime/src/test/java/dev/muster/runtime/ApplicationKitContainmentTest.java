@@ -13,6 +13,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import java.io.IOException;
@@ -312,5 +313,41 @@ class ApplicationKitContainmentTest {
                 assertThatThrownBy(app::settle).hasMessageContaining("an invariant must not");
             }
         }
+    }
+
+    static final class Sweeper extends DurableEntity<Sweeper, Long> {
+        record Sweep() implements Request<Sweeper, Void> {}
+
+        record Reset() implements Request<Sweeper, Void> {}
+
+        Sweeper() {
+            super(0L);
+            on(Reset.class, reset -> save(state() + 1).thenDone());
+            on(Sweep.class, sweep -> {
+                pipeBlocking(this::resetAll, done -> new Reset(), failure -> new Reset());
+                return done();
+            });
+        }
+
+        private boolean resetAll() {
+            for (int other = 0; other < 20; other++) {
+                entity(Sweeper.class, "other" + other).once("night").await(new Reset());
+            }
+            return true;
+        }
+    }
+
+    @Test
+    void a_wait_ends_when_its_node_crashes() {
+        var injected =
+                ApplicationKit.explore(60, () -> Node.named("night").entity(Sweeper.class, Sweeper::new), kit -> {
+                    kit.injectFaults(
+                            InjectedFault.CRASH, InjectedFault.FULL_RESTART, InjectedFault.UNKNOWN_WRITE_OUTCOME);
+                    kit.entity(Sweeper.class, "main").tell(new Sweeper.Sweep());
+                    kit.advance(Duration.ofMinutes(10));
+                    kit.settle();
+                });
+
+        assertThat(injected.get(InjectedFault.CRASH)).isPositive();
     }
 }

@@ -351,13 +351,14 @@ class ResentRequestsTest {
     }
 
     @Test
-    void a_slow_erasing_message_runs_once() {
+    void a_slow_erasing_message_runs_before_and_after_its_confirmation_but_not_for_its_copies() {
         blockHandlers();
 
         app.entity(Till.class, "sender").tell(new Till.Send(Ending.ERASE, false));
         app.settle();
 
-        assertThat(doubles.runs).isOne();
+        assertThat(doubles.runs).isEqualTo(2);
+        assertThat(app.trace()).containsOnlyOnce("is erased");
     }
 
     @Test

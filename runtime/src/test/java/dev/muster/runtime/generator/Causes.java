@@ -2,7 +2,6 @@ package dev.muster.runtime.generator;
 
 import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.runtime.generator.Action.Site;
-import dev.muster.runtime.generator.Input.Channel;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import java.time.Duration;
@@ -87,8 +86,7 @@ final class Causes {
                         || (input.isCompensation && previous.outcome == Outcome.REJECT)
                         || (input.isRepeating && previous.isCommitted)
                         || hasRestartSince(previous.time)
-                        || (next.generation > previous.generation && hasFaultSince(previous.time))
-                        || hasLostErasureReply(previous);
+                        || (next.generation > previous.generation && hasFaultSince(previous.time));
         };
     }
 
@@ -125,16 +123,5 @@ final class Causes {
 
     private boolean mayBeEvicted() {
         return model.has(Feature.SMALL_CAPACITY);
-    }
-
-    /** An erasure is repeated if its reply function fails, or if its sender fails for as long as the reply is kept. */
-    private boolean hasLostErasureReply(Attempt erasure) {
-        return erasure.outcome == Outcome.ERASE
-                && erasure.input.channel == Channel.MESSAGE
-                && (erasure.failingSite == Site.REPLY_FUNCTION
-                        || (model.now().isAfter(erasure.time.plusSeconds(90))
-                                && !model.entity(erasure.input.cause.input.target)
-                                        .lastFailure
-                                        .isBefore(erasure.time)));
     }
 }

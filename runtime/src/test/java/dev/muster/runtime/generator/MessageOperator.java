@@ -29,27 +29,6 @@ final class MessageOperator {
         }
     }
 
-    /** Removes the messages whose call an erasure has cut off. Their outcome is unknown, so only an operator can. */
-    void removeCutOffMessages() {
-        for (SimulatedNode node : List.copyOf(model.cluster().runningNodes())) {
-            for (OverdueItem item : listOverdue(node)) {
-                Input input = node.isRunning() && item.lastFailure().contains("was erased while a call")
-                        ? findInput(node, item)
-                        : null;
-                if (input != null
-                        && listOverdue(node).stream()
-                                .anyMatch(now -> now.entity().equals(item.entity())
-                                        && now.key().equals(item.key()))) {
-                    model.require(
-                            model.entity(input.target).hasErasedWithThenRun,
-                            "Only an erasure with thenRun may cut off a message",
-                            input);
-                    repair(node, item, input, RepairCommand.Action.REMOVE);
-                }
-            }
-        }
-    }
-
     private List<OverdueItem> listOverdue(SimulatedNode node) {
         return node.overdueWork().list(Duration.ZERO, model.now().toEpochMilli()).stream()
                 .sorted(Comparator.comparing(OverdueItem::entity).thenComparing(OverdueItem::key))

@@ -401,16 +401,8 @@ final class Model {
 
     private void requireInOrder(EntityModel entity, Input input) {
         Input previous = entity.lastCommittedInput.getOrDefault(input.orderedWith, input);
-        if (previous.number <= input.number) {
-            entity.lastCommittedInput.put(input.orderedWith, input);
-        } else {
-            // Erasures leave no record in the inbox, so a sender that has lost their replies repeats all of them.
-            require(
-                    input.commits > 0 && input.erases() && previous.erases(),
-                    "Inputs must take effect in order",
-                    input,
-                    previous);
-        }
+        require(previous.number <= input.number, "Inputs must take effect in order", input, previous);
+        entity.lastCommittedInput.put(input.orderedWith, input);
     }
 
     /** Checks that no other attempt of the input has taken effect or has been answered. */
@@ -419,8 +411,8 @@ final class Model {
         int scope = input.channel == Channel.ONCE ? attempt.generation : 0;
         Attempt earlier = input.finalAttemptByGeneration.getOrDefault(scope, attempt);
         require(earlier.equals(attempt), "An input must have only one outcome", attempt, earlier);
-        // An erasure stores no reply. Causes decides whether it may be repeated.
-        if (!input.isRepeating && !(attempt.outcome == Outcome.ERASE && input.channel.storesReply())) {
+        // An erasure removes the keys of once. Causes decides whether it may be repeated.
+        if (!input.isRepeating && !(attempt.outcome == Outcome.ERASE && input.channel == Channel.ONCE)) {
             input.finalAttemptByGeneration.put(scope, attempt);
         }
     }
@@ -435,6 +427,10 @@ final class Model {
         onCommit(attempt);
         entity.generation++;
         entity.hasErasedWithThenRun |= attempt.hasThenRun;
+        attempts.stream()
+                .filter(parked -> attempt.hasThenRun && parked.instance == attempt.instance && parked.isDeferred)
+                .forEach(parked ->
+                        parked.input.mayBeDiscarded |= parked.input.channel == Channel.MESSAGE && !parked.isAnswered);
         entity.marks.clear();
         entity.reminders.clear();
         count(
@@ -477,6 +473,13 @@ final class Model {
                     "A rejection must wait for the commit of all that its handler saw",
                     attempt);
             requireOnlyOutcome(attempt);
+        } else if (reason.contains("has erased its receiver")) {
+            require(input.erases() && input.commits == 1, "Only the reply to an erasure may be lost", input);
+        } else if (reason.contains("was erased while a call")) {
+            require(
+                    entity(input.target).hasErasedWithThenRun,
+                    "Only an erasure with thenRun may cut off a message",
+                    input);
         } else if (reason.equals("discarded by an operator")) {
             require(input.mayBeDiscarded, "Only an operator may discard a message", input);
         } else {

@@ -363,7 +363,6 @@ final class Workload {
     private void requireServiceDespiteBrokenCode() {
         for (Instant end = app.now().plus(Model.MAX_STALL); app.now().isBefore(end); ) {
             app.advance(Duration.ofSeconds(20));
-            operator.removeCutOffMessages();
         }
         app.advance(Duration.ofSeconds(20));
         model.requireProgress();
@@ -417,7 +416,6 @@ final class Workload {
                             .filter(run -> !run.isSignalAcknowledged && !run.progress.isFinished())
                             .forEach(this::signal);
                 }
-                operator.removeCutOffMessages();
                 app.advance(pause);
                 if (app.now().isAfter(deadline)) {
                     throw new AssertionError("All work must finish: " + model.unfinishedInputs() + " "

@@ -8,6 +8,7 @@ import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.spi.WorkflowOrigin;
@@ -457,6 +458,10 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
                 LOG.warn("Workflow {} skipped a step whose request was later rejected: [{}]", context.name(), reason);
             }
             return new Effect.Done();
+        }
+        if (code.equals(FailureCodec.RECEIVER_ERASED)) {
+            run.saga().onReceiverErased(run.progress().turn(), reason, context.nowMillis());
+            return transition.toWrite().thenDone();
         }
         // A child that cannot start quotes the exception.
         transition.noteRejection(

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.saga.Saga;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -67,6 +67,12 @@ public final class ShardedOutboxSender implements OutboxSender {
     }
 
     @Override
+    public boolean hasVoidReply(OutgoingMessage message) {
+        TypeProtocol protocol = requireGateway(message.to()).protocol();
+        return protocol.hasVoidReply(protocol.requestClass(message.message()));
+    }
+
+    @Override
     public Cbor encodeReply(OutgoingMessage message, @Nullable Object reply) {
         TypeProtocol protocol = requireGateway(message.to()).protocol();
         return protocol.encodeReply(protocol.requestClass(message.message()), reply);

@@ -59,7 +59,7 @@ public final class DeliveryTracker {
     private @Nullable DeliveryState deliveryState;
     /**
      * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
-     * {@link DeferredOutboxReply} or {@link OutgoingMessage}.
+     * {@link DeferredOutboxReply}, {@link OutgoingMessage} or {@link PlainEntry}.
      */
     private @Nullable Object currentInput;
 
@@ -67,6 +67,8 @@ public final class DeliveryTracker {
     private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
+
+    private record PlainEntry(DeliveryEntry entry) {}
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
@@ -127,6 +129,11 @@ public final class DeliveryTracker {
         currentInput = answered;
     }
 
+    /** Makes the next write store an entry in place of the current input. */
+    public void beginEntry(DeliveryEntry entry) {
+        currentInput = new PlainEntry(entry);
+    }
+
     public void clearCurrentInput() {
         currentInput = null;
     }
@@ -181,7 +188,9 @@ public final class DeliveryTracker {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
-        if (currentInput instanceof Reminder due) {
+        if (currentInput instanceof PlainEntry plain) {
+            entries.add(plain.entry());
+        } else if (currentInput instanceof Reminder due) {
             entries.add(nextOccurrence(due, now));
         } else if (currentInput instanceof OutgoingMessage message) {
             entries.add(new MessageSettled(message.number()));
@@ -292,7 +301,10 @@ public final class DeliveryTracker {
      */
     public void requireErasable() {
         DeliveryState current = deliveryState;
-        String obstacle = current == null ? null : current.checkErasureBlocker(currentOutboxNumber());
+        String obstacle = current == null
+                ? null
+                : current.checkErasureBlocker(
+                        currentOutboxNumber(), currentInput instanceof KeyedMessage message ? message.key() : null);
         if (current != null && obstacle != null) {
             throw new WriteBlockedException(obstacle, true, () -> current.checkErasureBlocker() == null);
         }

@@ -213,10 +213,15 @@ final class ParkedRequests {
     void onErased() {
         answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
         if (isCallRunning()) {
-            EncodedReply failure = EncodedReply.failure(
-                    ReplyStatus.ENTITY_FAILED,
-                    mailbox.label() + " was erased while a call for this request was running; its outcome is unknown");
-            List.copyOf(bySource.values()).forEach(parked -> parked.failForGood(failure));
+            String text =
+                    mailbox.label() + " was erased while a call for this request was running; its outcome is unknown";
+            for (Parked parked : List.copyOf(bySource.values())) {
+                // An outbox resends a message until it is answered.
+                parked.failForGood(
+                        parked.original.key() instanceof OutboxMessageKey
+                                ? FailureCodec.rejected(FailureCodec.RECEIVER_ERASED, text, true)
+                                : EncodedReply.failure(ReplyStatus.ENTITY_FAILED, text));
+            }
         }
     }
 

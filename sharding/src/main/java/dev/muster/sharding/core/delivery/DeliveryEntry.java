@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -48,6 +49,9 @@ public sealed interface DeliveryEntry {
     /** Removes a message from the outbox, because its reply has arrived and the effects of that reply are stored. */
     record MessageSettled(long number) implements DeliveryEntry {}
 
+    /** Records that the receiver of a message is about to be erased by it; see {@link Outbox}. */
+    record MessageErases(long number) implements DeliveryEntry {}
+
     /**
      * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
      * were too.
@@ -62,8 +66,20 @@ public sealed interface DeliveryEntry {
                     key.origin(), key.number(), EncodedReply.failure(ReplyStatus.NOT_YET, "the reply is deferred"));
         }
 
+        /** Returns the deferred record of a message that waits for its sender to confirm that it erases this entity. */
+        public static HandledMessage erasing(OutboxMessageKey key) {
+            return new HandledMessage(
+                    key.origin(),
+                    key.number(),
+                    new EncodedReply(ReplyStatus.NOT_YET, "the erasure is unconfirmed", new Cbor(new byte[1])));
+        }
+
         public boolean isDeferred() {
             return answer.status() == ReplyStatus.NOT_YET;
+        }
+
+        public boolean isErasing() {
+            return isDeferred() && answer.value().size() > 0;
         }
     }
 

@@ -27,6 +27,9 @@ import java.util.List;
  * members that do not support entries can read it. The newer one appends the entries.
  */
 public final class DeliveryRecordCodec {
+    /** A {@link DeliveryEntry.MessageErases} is stored as the removal of a reminder, which earlier releases ignore. */
+    private static final String ERASING_PREFIX = "muster-erasing ";
+
     private static final int MAX_ITEMS = 10_000_000;
     /** The minimum encoded size of a stored reply. */
     private static final int MIN_REPLY_BYTES = 5;
@@ -164,6 +167,8 @@ public final class DeliveryRecordCodec {
             out.writeString(reminder.recurrence());
         } else if (entry instanceof ReminderRemoved removal) {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
+        } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
+            writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -200,8 +205,15 @@ public final class DeliveryRecordCodec {
             case REMINDER ->
                 new Reminder(
                         WireFields.readName(in), in.readZigzag(), WireFields.readEncoded(in), WireFields.readName(in));
-            case REMINDER_REMOVED -> new ReminderRemoved(WireFields.readName(in));
+            case REMINDER_REMOVED -> toRemovalOrMark(WireFields.readName(in));
             default -> throw new MalformedFrameException("unknown entry " + kind);
         };
+    }
+
+    private static DeliveryEntry toRemovalOrMark(String name) {
+        return name.startsWith(ERASING_PREFIX)
+                        && name.substring(ERASING_PREFIX.length()).matches("[0-9]{1,18}")
+                ? new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())))
+                : new ReminderRemoved(name);
     }
 }

@@ -87,7 +87,10 @@ public final class DeliveryState {
     }
 
     private void applyEntry(DeliveryEntry entry) {
-        if (entry instanceof Generation || entry instanceof OutgoingMessage || entry instanceof MessageSettled) {
+        if (entry instanceof Generation
+                || entry instanceof OutgoingMessage
+                || entry instanceof MessageSettled
+                || entry instanceof DeliveryEntry.MessageErases) {
             outbox = outbox == null ? new Outbox(retention.maxOutboxMessages()) : outbox;
             outbox.apply(entry);
         } else if (entry instanceof HandledMessage
@@ -131,16 +134,16 @@ public final class DeliveryState {
      * Once the outbox is empty, this also starts draining the inbox.
      */
     public @Nullable String checkErasureBlocker() {
-        return checkErasureBlocker(0);
+        return checkErasureBlocker(0, null);
     }
 
-    /** Like the overload without arguments, but ignores the outbox message that is currently being handled. */
-    public @Nullable String checkErasureBlocker(long handledNumber) {
+    /** Like the overload without arguments, but ignores the messages that are currently being handled. */
+    public @Nullable String checkErasureBlocker(long handledNumber, @Nullable OutboxMessageKey received) {
         int unanswered = outbox == null ? 0 : outbox.unansweredCountExcept(handledNumber);
         if (unanswered > 0) {
             return "its outbox has " + unanswered + " unanswered messages";
         }
-        return inbox == null || inbox.startDrainingAndCheckEmpty()
+        return inbox == null || inbox.startDrainingAndCheckEmpty(received)
                 ? null
                 : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
     }

@@ -6,6 +6,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey.Origin;
 import java.util.ArrayList;
@@ -115,6 +116,9 @@ public final class Inbox {
     EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
         HandledMessage latest = lastMessageBySender.get(key.origin());
         if (latest != null) {
+            if (isDeferred(key) && latest.isErasing() && key.token() != InboxNotice.Challenge.ERASURE_TOKEN) {
+                return FailureCodec.challenge(InboxNotice.Challenge.ERASURE_TOKEN);
+            }
             if (key.number() > latest.number() || isDeferred(key)) {
                 return null;
             }
@@ -170,9 +174,10 @@ public final class Inbox {
      * Prepares for erasure by querying all senders from now on, because an erased entity can no longer detect
      * duplicates. Returns whether no sender delays the erasure.
      */
-    boolean startDrainingAndCheckEmpty() {
+    boolean startDrainingAndCheckEmpty(@Nullable OutboxMessageKey erasing) {
         isDraining = true;
-        return lastMessageBySender.size() == ignoredForErasure.size();
+        boolean hasOwnRecord = erasing != null && isDeferred(erasing) && !ignoredForErasure.contains(erasing.origin());
+        return lastMessageBySender.size() == ignoredForErasure.size() + (hasOwnRecord ? 1 : 0);
     }
 
     /** Lets the erasure proceed without a sender that cannot be queried because no member hosts its entity type. */

@@ -3,10 +3,12 @@ package dev.muster.sharding.core.delivery;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
+import dev.muster.sharding.core.delivery.DeliveryEntry.MessageErases;
 import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.RetryState.FailedMessage;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -33,6 +35,11 @@ import org.jspecify.annotations.Nullable;
  *              ^                  |
  *              +-- failure, after a backoff
  * </pre>
+ *
+ * <p>An erasure also removes the record of the message that has caused it, so the sender keeps one instead. The
+ * receiver first stores the message as unanswered, which keeps anything else from erasing it, and issues the
+ * {@link Challenge#ERASURE_TOKEN}. The sender stores {@link MessageErases} and returns that token. A receiver that no
+ * longer knows such a message can only have been erased by it.
  *
  * <p>Not thread safe; a {@link DeliveryState} owns it.
  */
@@ -74,6 +81,9 @@ public final class Outbox {
     /** The numbers of the messages whose replies have arrived but are not stored yet. */
     private final Set<Long> repliedNumbers = new TreeSet<>();
 
+    /** The unsettled messages that are about to erase their receivers, or have done so. */
+    private final Set<Long> erasingNumbers = new TreeSet<>();
+
     /**
      * The messages for one receiver. A queue is always ready, backing off or in flight, and is removed when it becomes
      * empty.
@@ -101,7 +111,10 @@ public final class Outbox {
             unsettled.put(message.number(), message);
             totalBytes += estimatedBytesOf(message);
             enqueue(message);
+        } else if (entry instanceof MessageErases erasing && unsettled.containsKey(erasing.number())) {
+            erasingNumbers.add(erasing.number());
         } else if (entry instanceof MessageSettled settled) {
+            erasingNumbers.remove(settled.number());
             repliedNumbers.remove(settled.number());
             OutgoingMessage message = unsettled.remove(settled.number());
             if (message != null) {
@@ -215,7 +228,9 @@ public final class Outbox {
         return new OutboxMessageKey(
                 new OutboxMessageKey.Origin(sender, generation.id()),
                 message.number(),
-                queue == null ? 0 : queue.challengeToken);
+                erasingNumbers.contains(message.number())
+                        ? Challenge.ERASURE_TOKEN
+                        : queue == null ? 0 : queue.challengeToken);
     }
 
     public boolean hasMessagesInFlight() {
@@ -428,6 +443,7 @@ public final class Outbox {
             entries.add(generation);
         }
         entries.addAll(unsettled.values());
+        erasingNumbers.forEach(number -> entries.add(new MessageErases(number)));
         return entries;
     }
 }

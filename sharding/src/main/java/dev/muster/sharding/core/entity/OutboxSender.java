@@ -21,6 +21,11 @@ public interface OutboxSender {
     /** Returns whether any member hosts an entity type. */
     boolean isHosted(String typeName);
 
+    /** Returns whether a message is only acknowledged. Returns false if its type is unknown. */
+    default boolean hasVoidReply(OutgoingMessage message) {
+        return false;
+    }
+
     /** Encodes the reply to a message. */
     Cbor encodeReply(OutgoingMessage message, @Nullable Object reply);
 

@@ -2,8 +2,10 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -11,6 +13,7 @@ import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class RequestTurn extends Turn {
     private final RequestDelivery delivery;
     private final Class<?> requestType;
+
+    /** Whether the sender first has to store that its message erases this entity; see {@link Outbox}. */
+    private boolean needsConfirmation;
 
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
         super(instance, delivery);
@@ -64,7 +70,9 @@ public final class RequestTurn extends Turn {
     void answer(BehaviorOutput ending) {
         EntityMailbox mailbox = instance().mailbox();
         ReplyTo replyTo = delivery.replyTo();
-        if (ending instanceof BehaviorOutput.Reply reply) {
+        if (needsConfirmation && ending instanceof BehaviorOutput.Reply) {
+            replyTo.replyEncoded(FailureCodec.challenge(Challenge.ERASURE_TOKEN));
+        } else if (ending instanceof BehaviorOutput.Reply reply) {
             boolean isErasure = mailbox.isWriting(); // Any other write has ended before its reply.
             if (delivery.key() != null && (isErasure || hasAttemptTimedOut())) {
                 share(mailbox.entities().typeContext().encodeReply(requestType, reply.value()));
@@ -120,7 +128,23 @@ public final class RequestTurn extends Turn {
     }
 
     @Override
+    void requireErasable() {
+        DeliveryTracker tracker = instance().getOrCreateTracker();
+        Outbox outbox = tracker.outbox();
+        needsConfirmation = delivery.key() instanceof OutboxMessageKey key
+                && !(outbox != null && isFromSelf(outbox))
+                && !(key.token() == Challenge.ERASURE_TOKEN && tracker.isDeferredMessage(key));
+        if (needsConfirmation) {
+            throw new WriteBlockedException("its sender has not confirmed the erasure", true, () -> true);
+        }
+    }
+
+    @Override
     protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
+        if (needsConfirmation && delivery.key() instanceof OutboxMessageKey key) {
+            instance().getOrCreateTracker().beginEntry(HandledMessage.erasing(key));
+            return instance().behavior().storeDeliveryState();
+        }
         return blocked.isErasure()
                         && isStoredWork()
                         && instance().getOrCreateTracker().isInErasureCycle()

@@ -134,6 +134,9 @@ public class Turn {
         return reason instanceof WriteBlockedException ? BLOCKED_DELAY : ROLLOUT_DELAY;
     }
 
+    /** Throws {@link WriteBlockedException} if the input itself keeps the entity from being erased now. */
+    void requireErasable() {}
+
     /** Passes a reply, a rejection or a failure to the sender. */
     void answer(BehaviorOutput ending) {}
 

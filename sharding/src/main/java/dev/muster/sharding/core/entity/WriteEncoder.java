@@ -51,6 +51,7 @@ final class WriteEncoder {
                 && typeContext.environment().waitsForOutbox()) {
             instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
             tracker.requireErasable();
+            turn.requireErasable();
         }
         return null;
     }

@@ -19,7 +19,10 @@ import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.core.entity.StoredWork;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;
+import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -88,9 +91,12 @@ public final class MessageRelay implements EntityFeature {
         }
     }
 
-    /** The outcome of sending the outbox message with the given number: a reply or a failure. */
+    /** The outcome of sending the outbox message with the given number and token: a reply or a failure. */
     record SendOutcome(
-            long number, @Nullable Object reply, @Nullable Throwable failure) implements RelayInput {
+            long number,
+            long token,
+            @Nullable Object reply,
+            @Nullable Throwable failure) implements RelayInput {
         @Override
         public void handle(MessageRelay relay) {
             relay.onOutcome(this);
@@ -172,11 +178,28 @@ public final class MessageRelay implements EntityFeature {
         Outbox outbox = tracker.outbox();
         OutgoingMessage message = outbox == null ? null : outbox.findInFlight(outcome.number());
         if (outbox != null && message != null) {
-            new ReplyTurn(instance, this, outbox, message, outcome).handle();
+            new ReplyTurn(instance, this, outbox, message, withoutErasedReply(outcome, message)).handle();
             if (!mailbox.isWriting()) {
                 sendPending();
             }
         }
+    }
+
+    /** Ends a message that has erased its receiver, if the reply was lost and so no longer exists anywhere. */
+    private SendOutcome withoutErasedReply(SendOutcome outcome, OutgoingMessage message) {
+        if (outcome.token() != Challenge.ERASURE_TOKEN
+                || !(InboxNotice.of(outcome.failure()) instanceof Challenge challenge)
+                || challenge.token() == Challenge.ERASURE_TOKEN) {
+            return outcome;
+        }
+        Throwable failure = typeContext.outboxSender().hasVoidReply(message)
+                ? null
+                : FailureCodec.decode(FailureCodec.rejected(
+                                FailureCodec.RECEIVER_ERASED,
+                                "the message has erased its receiver, and the reply was lost",
+                                true))
+                        .toException();
+        return new SendOutcome(outcome.number(), outcome.token(), null, failure);
     }
 
     @Override
@@ -215,11 +238,12 @@ public final class MessageRelay implements EntityFeature {
         if (outbox != null) {
             for (OutgoingMessage message :
                     outbox.takeMessagesToSend(mailbox.platform().nanoTime())) {
+                OutboxMessageKey key = outbox.deduplicationKeyOf(message, self());
                 typeContext
                         .outboxSender()
-                        .send(message, outbox.deduplicationKeyOf(message, self()))
-                        .whenComplete(
-                                (reply, failure) -> mailbox.tell(new SendOutcome(message.number(), reply, failure)));
+                        .send(message, key)
+                        .whenComplete((reply, failure) ->
+                                mailbox.tell(new SendOutcome(message.number(), key.token(), reply, failure)));
             }
             scheduleNextAttempt(outbox);
             publishUnanswered();

@@ -75,6 +75,9 @@ public final class FailureCodec {
     /** The reason with which an outbox message is rejected when an operator discards it. */
     public static final String DISCARDED = "discarded by an operator";
 
+    /** The code with which an outbox message is rejected when its receiver has handled it, and was erased before replying. */
+    public static final String RECEIVER_ERASED = "receiver-erased";
+
     private static final String RETIRED_START = "the entity type ";
     private static final String RETIRED_END = " is retired";
 

@@ -10,7 +10,13 @@ public sealed interface InboxNotice {
     record AlreadyHandled() implements InboxNotice {}
 
     /** The inbox has evicted this sender. The sender returns the token to confirm that the message is still pending. */
-    record Challenge(long token) implements InboxNotice {}
+    record Challenge(long token) implements InboxNotice {
+        /**
+         * The token of a message that would erase its receiver. The sender stores that it has got this token before it returns
+         * it. If the receiver then challenges the message with another token, it has been erased by that message.
+         */
+        public static final long ERASURE_TOKEN = Long.MAX_VALUE;
+    }
 
     /** The message would erase the receiver, which must first empty its outbox. The probes detect a deadlock. */
     record ErasureBlocked(List<Long> probes) implements InboxNotice {}

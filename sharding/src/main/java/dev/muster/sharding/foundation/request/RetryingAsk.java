@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;

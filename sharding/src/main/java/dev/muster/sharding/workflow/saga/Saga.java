@@ -348,6 +348,16 @@ public final class Saga {
         }
     }
 
+    /** Handles a message whose receiver was erased before it could reply. Only an operator can tell what it has done. */
+    public void onReceiverErased(int stepTurn, String reason, long nowMillis) {
+        if (phase != SagaPhase.RUNNING) {
+            onStepRejected(stepTurn, reason, nowMillis);
+        } else if (!isStale(stepTurn)) {
+            isOutcomeUnknown = true;
+            markStuck(reason, AwaitedInput.NONE);
+        }
+    }
+
     /** Ends the current step, which is known to have had no effect or to have been reversed already. */
     public void failWithoutEffect(Cause cause, String reason, long nowMillis) {
         markFailed(cause, reason, nowMillis);

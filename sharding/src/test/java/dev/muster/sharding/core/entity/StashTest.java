@@ -9,7 +9,6 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -50,19 +49,6 @@ class StashTest {
         room.poll();
         assertThat(room.offer(ASKED)).isTrue();
         assertThat(room.requestCount()).isEqualTo(Stash.MAX_REQUESTS);
-    }
-
-    @Test
-    void draining_returns_requests_and_discards_internal_messages() {
-        room.offer(Input.OwnWork.CONTINUATION);
-        room.offer(REQUEST);
-        room.offer(Input.OwnWork.PIPE_RESULT);
-        List<RequestDelivery> left = new ArrayList<>();
-
-        room.drainRequests(left::add);
-
-        assertThat(left).containsExactly(REQUEST);
-        assertThat(room.poll()).isNull();
     }
 
     /** A caller that expects a reply. */

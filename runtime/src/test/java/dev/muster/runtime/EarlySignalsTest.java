@@ -1,0 +1,58 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Workflow;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class EarlySignalsTest {
+    static final class Payment extends Workflow<Payment, Payment.Plan> {
+        record Plan(boolean needsFirst, String approvers) {}
+
+        record Approve(String by) implements Request<Payment, Void> {}
+
+        Payment(List<String> results) {
+            step("check", plan -> pause(Duration.ofHours(1)));
+            for (String name : List.of("first", "second", "third")) {
+                waitForAny(
+                                name,
+                                signal(Approve.class)
+                                        .keep((plan, approve) ->
+                                                new Plan(plan.needsFirst(), plan.approvers() + approve.by())))
+                        .when(plan -> plan.needsFirst() || !name.equals("first"));
+            }
+            step("pay", plan -> {
+                results.add(plan.approvers());
+                return nothing();
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void each_step_that_waits_for_a_type_holds_one_signal_and_they_are_used_in_order(boolean needsFirst) {
+        List<String> results = new ArrayList<>();
+        try (ApplicationKit app =
+                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
+            EntityRef<Payment> payment = app.entity(Payment.class, "p");
+            payment.await(Payment.start(new Payment.Plan(needsFirst, "")));
+            for (String approver : List.of("a", "b", "c")) {
+                payment.await(new Payment.Approve(approver));
+            }
+            assertThatThrownBy(() -> payment.await(new Payment.Approve("d"))).isInstanceOf(RequestRejected.class);
+
+            app.restart();
+            app.advance(Duration.ofHours(2));
+
+            assertThat(results).containsOnly(needsFirst ? "abc" : "ab");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Waiting;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Covers outbox messages whose receiver is erased before their sender has stored the reply. */
+class ErasingMessagesTest {
+    static final class Account extends DurableEntity<Account, Integer> {
+        record Open() implements Request<Account, Void> {}
+
+        record Close() implements Request<Account, Integer> {}
+
+        record Drop() implements Request<Account, Void> {}
+
+        record Charge() implements Request<Account, Void> {}
+
+        record Cancel() implements Request<Account, Void> {}
+
+        Account(List<Integer> erased) {
+            super(0);
+            on(Open.class, open -> save(7).thenDone());
+            on(Close.class, close -> forget().thenRun(erased::add).thenReply(balance -> balance));
+            on(Drop.class, drop -> forget().thenRun(erased::add).thenDone());
+            on(Cancel.class, cancel -> forget().thenRun(balance -> {}).thenDone());
+            on(Charge.class, charge -> {
+                pipe(new CompletableFuture<Boolean>(), paid -> new Open());
+                return replyLater(new Waiting<Void>());
+            });
+        }
+    }
+
+    /** Its response handlers fail for as long as {@code isBroken} holds, so that it stores no reply. */
+    static final class Bank extends DurableEntity<Bank, String> {
+        record Send(String what) implements Request<Bank, Void> {}
+
+        record Get() implements Request<Bank, String> {}
+
+        Bank(BooleanSupplier isBroken) {
+            super("");
+            on(Get.class, get -> reply(state()));
+            on(Send.class, send -> {
+                EntityRef<Account> account = entity(Account.class, "a");
+                Request<Account, ?> message = switch (send.what()) {
+                    case "close" -> new Account.Close();
+                    case "drop" -> new Account.Drop();
+                    default -> new Account.Charge();
+                };
+                return save(state()).thenSend(account, message).thenDone();
+            });
+            onReply(Account.Close.class, (close, balance) -> note(isBroken, "closed with " + balance));
+            onReply(Account.Drop.class, (drop, none) -> note(isBroken, "dropped"));
+            onRejected(Account.Close.class, (close, reason) -> note(isBroken, reason));
+            onRejected(Account.Charge.class, (charge, reason) -> note(isBroken, reason));
+        }
+
+        private Effect<Void> note(BooleanSupplier isBroken, String text) {
+            if (isBroken.getAsBoolean()) {
+                throw new IllegalStateException("broken");
+            }
+            return save(state() + text).thenDone();
+        }
+    }
+
+    static final class Purchase extends Workflow<Purchase, Purchase.Plan> {
+        record Plan() {}
+
+        Purchase() {
+            step("charge", plan -> ask(Account.class, "a", new Account.Charge()));
+        }
+    }
+
+    private final List<Integer> erased = new ArrayList<>();
+    private boolean isBroken;
+    private final ApplicationKit app = ApplicationKit.of(
+            Node.named("bank")
+                    .entity(Account.class, () -> new Account(erased))
+                    .entity(Bank.class, () -> new Bank(() -> isBroken))
+                    .entity(Purchase.class, Purchase::new),
+            1);
+    private final EntityRef<Account> account = app.entity(Account.class, "a");
+    private final EntityRef<Bank> bank = app.entity(Bank.class, "b");
+
+    @AfterEach
+    void close() {
+        app.close();
+    }
+
+    @Test
+    void the_sender_gets_the_reply_of_the_erasure() {
+        account.await(new Account.Open());
+
+        bank.await(new Bank.Send("close"));
+        app.settle();
+
+        assertThat(bank.await(new Bank.Get())).isEqualTo("closed with 7");
+        assertThat(erased).containsExactly(7);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"close, has erased its receiver", "drop, dropped"})
+    void a_message_whose_reply_is_lost_does_not_erase_the_next_entity(String message, String response) {
+        account.await(new Account.Open());
+        isBroken = true;
+        bank.await(new Bank.Send(message));
+        app.advance(Duration.ofSeconds(1));
+        account.await(new Account.Open());
+
+        app.restart();
+        isBroken = false;
+        app.settle();
+
+        assertThat(erased).containsExactly(7);
+        assertThat(bank.await(new Bank.Get())).containsOnlyOnce(response);
+    }
+
+    @Test
+    void a_message_whose_call_is_cut_off_is_rejected() {
+        bank.await(new Bank.Send("charge"));
+        app.advance(Duration.ofSeconds(1));
+
+        account.await(new Account.Cancel());
+        app.settle();
+
+        assertThat(bank.await(new Bank.Get())).contains("was erased while a call");
+    }
+
+    @Test
+    void a_workflow_whose_step_is_cut_off_waits_for_an_operator() {
+        EntityRef<Purchase> purchase = app.entity(Purchase.class, "p");
+        purchase.await(Purchase.start(new Purchase.Plan()));
+        app.advance(Duration.ofSeconds(1));
+
+        account.await(new Account.Cancel());
+        app.advance(Duration.ofHours(3));
+
+        assertThat(purchase.await(Purchase.status()).phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
+        assertThat(purchase.await(Purchase.skip("charge")).phase()).isEqualTo(WorkflowStatus.Phase.DONE);
+    }
+}

@@ -1,0 +1,146 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Waiting;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Covers what a request may expect of the others in its entity's queue, and of the code around its handler. */
+class FailingNeighborsTest {
+    private static final Duration BACKOFF = Duration.ofSeconds(5);
+
+    private final ApplicationKit app = ApplicationKit.of(
+            Node.named("tally")
+                    .entity(
+                            Tally.class,
+                            Tally::new,
+                            EntitySettings.defaults().withRestartBackoff(BACKOFF, BACKOFF.multipliedBy(100))),
+            1);
+    private final EntityRef<Tally> tally = app.entity(Tally.class, "t");
+
+    static final class Tally extends DurableEntity<Tally, List<Integer>> {
+        record Add(String number) implements Request<Tally, Void> {}
+
+        record Get() implements Request<Tally, List<Integer>> {}
+
+        record SaveInThenRun() implements Request<Tally, Void> {}
+
+        record SaveInThenReply() implements Request<Tally, Boolean> {}
+
+        record Clear() implements Request<Tally, Void> {}
+
+        record Wait() implements Request<Tally, Void> {}
+
+        Tally() {
+            super(List.of());
+            Effect<Void> clear = save(List.of()).thenDone();
+            on(
+                    Add.class,
+                    add -> save(Stream.concat(state().stream(), Stream.of(Integer.valueOf(add.number())))
+                                    .toList())
+                            .thenDone());
+            on(Get.class, get -> reply(state()));
+            on(
+                    SaveInThenRun.class,
+                    request ->
+                            save(List.of(1)).thenRun(state -> save(List.of(2))).thenDone());
+            on(SaveInThenReply.class, request -> save(List.of(1)).thenReply(state -> forget() != null));
+            on(Clear.class, request -> clear);
+            on(Wait.class, request -> replyLater(new Waiting<Void>()));
+        }
+
+        @Override
+        protected void onActivate() {
+            if (id().equals("eager")) {
+                save(List.of(1));
+            }
+        }
+    }
+
+    @AfterEach
+    void close() {
+        app.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 300})
+    void tells_wait_for_one_backoff_however_many_fail_before_them(int failures) {
+        tell("1");
+        for (int count = 0; count < failures; count++) {
+            tell("n/a");
+        }
+        tell("2");
+        app.advance(Duration.ofSeconds(1));
+        tell("3");
+        assertThatThrownBy(() -> tally.await(new Tally.Get())).isInstanceOf(EntityFailed.class);
+
+        app.advance(BACKOFF.multipliedBy(2));
+
+        assertThat(tally.await(new Tally.Get())).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void tells_that_wait_for_a_backoff_survive_hand_offs() {
+        ApplicationKit.explore(30, () -> Node.named("tally").entity(Tally.class, Tally::new), kit -> {
+            kit.injectFaults(InjectedFault.HAND_OFF);
+            EntityRef<Tally> moving = kit.entity(Tally.class, "t");
+            for (int number = 0; number < 20; number++) {
+                for (String text : List.of("n/a", "n/a", "n/a", Integer.toString(number))) {
+                    moving.tell(new Tally.Add(text));
+                }
+                kit.advance(Duration.ofMillis(70));
+            }
+            kit.advance(Duration.ofMinutes(1));
+            kit.settle();
+            assertThat(moving.await(new Tally.Get())).hasSize(20).isSorted();
+        });
+    }
+
+    @Test
+    void queued_tells_do_not_count_as_asks() {
+        for (int count = 0; count < 1200; count++) {
+            tally.tell(new Tally.Clear());
+        }
+
+        assertThat(app.await(tally.ask(new Tally.Get(), Duration.ofMinutes(1)))).isEmpty();
+    }
+
+    @Test
+    void a_write_outside_a_handler_fails_the_entity() {
+        assertThatThrownBy(() -> app.entity(Tally.class, "eager").await(new Tally.Get()))
+                .hasMessageContaining("outside a handler");
+        assertThatThrownBy(() -> tally.await(new Tally.SaveInThenReply())).hasMessageContaining("outside a handler");
+
+        app.entity(Tally.class, "later").await(new Tally.SaveInThenRun());
+
+        assertThat(app.trace()).containsPattern("later] fails with .*outside a handler");
+    }
+
+    @Test
+    void the_timeout_of_an_idempotent_call_covers_all_its_attempts() {
+        assertThatThrownBy(() -> tally.once("k").await(new Tally.Wait()))
+                .isInstanceOfSatisfying(
+                        AskTimeout.class,
+                        timeout -> assertThat(timeout.timeout())
+                                .isBetween(Duration.ofSeconds(29), Duration.ofSeconds(30)));
+    }
+
+    private void tell(String number) {
+        tally.tell(new Tally.Add(number));
+    }
+}
