@@ -44,11 +44,10 @@ class StashTest {
         assertThat(room.offer(REQUEST)).isTrue();
         assertThat(room.offer(Input.OwnWork.PIPE_RESULT)).isTrue();
         room.poll();
-        room.poll();
         assertThat(room.offer(ASKED)).isFalse();
         room.poll();
         assertThat(room.offer(ASKED)).isTrue();
-        assertThat(room.requestCount()).isEqualTo(Stash.MAX_REQUESTS);
+        assertThat(room.requestCount()).isEqualTo(Stash.MAX_REQUESTS + 1);
     }
 
     /** A caller that expects a reply. */

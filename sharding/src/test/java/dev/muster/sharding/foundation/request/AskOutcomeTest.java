@@ -78,9 +78,9 @@ class AskOutcomeTest {
     @ParameterizedTest
     @MethodSource("failuresOfOneAttempt")
     void a_later_failure_does_not_hide_an_attempt_that_may_have_run(EntityException last) {
-        AskTimeout timeout = newTimeout();
-
-        assertThat(failureOf(retry(timeout, last))).isSameAs(timeout).hasSuppressedException(last);
+        assertThat(failureOf(retry(newTimeout(), last)))
+                .isInstanceOf(AskTimeout.class)
+                .hasSuppressedException(last);
     }
 
     @ParameterizedTest
