@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.ParkedRequest;
 import dev.muster.sharding.foundation.codec.Envelope;

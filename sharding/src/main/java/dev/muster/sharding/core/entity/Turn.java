@@ -3,6 +3,7 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ReplyTo;

@@ -58,7 +58,8 @@ class LifecycleExplorerTest {
         boolean isServing = entity.phase() == Phase.ACTIVE || entity.phase() == Phase.DORMANT;
         int choice = random.nextInt(10);
         if (choice < 4) {
-            return entity.storeAnswers(choice == 0 ? StoreResult.values()[random.nextInt(3)] : StoreResult.SUCCEEDED);
+            return entity.storeAnswers(
+                    choice == 0 ? List.of(StoreResult.values()).get(random.nextInt(3)) : StoreResult.SUCCEEDED);
         } else if (choice == 4 && isServing) {
             return entity.handlerFails(random.nextBoolean());
         } else if (choice == 5 && entity.phase() == Phase.DORMANT) {
