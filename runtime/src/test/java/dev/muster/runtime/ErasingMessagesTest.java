@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Workflow;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -32,11 +34,19 @@ class ErasingMessagesTest {
 
         record Cancel() implements Request<Account, Void> {}
 
+        record AwaitClose() implements Request<Account, Integer> {}
+
+        private final Waiting<Integer> closing = new Waiting<>();
+
         Account(List<Integer> erased) {
             super(0);
+            on(AwaitClose.class, await -> replyLater(closing));
             on(Open.class, open -> save(7).thenDone());
             on(Close.class, close -> forget().thenRun(erased::add).thenReply(balance -> balance));
-            on(Drop.class, drop -> forget().thenRun(erased::add).thenDone());
+            on(Drop.class, drop -> {
+                closing.replyAll(state());
+                return forget().thenRun(erased::add).thenDone();
+            });
             on(Cancel.class, cancel -> forget().thenRun(balance -> {}).thenDone());
             on(Charge.class, charge -> {
                 pipe(new CompletableFuture<Boolean>(), paid -> new Open());
@@ -51,8 +61,17 @@ class ErasingMessagesTest {
 
         record Get() implements Request<Bank, String> {}
 
+        record DropMany(int count) implements Request<Bank, Void> {}
+
         Bank(BooleanSupplier isBroken) {
             super("");
+            on(DropMany.class, drop -> {
+                Persisted<String> write = save(state());
+                for (int index = 0; index < drop.count(); index++) {
+                    write = write.thenSend(entity(Account.class, "a" + index), new Account.Cancel());
+                }
+                return write.thenDone();
+            });
             on(Get.class, get -> reply(state()));
             on(Send.class, send -> {
                 EntityRef<Account> account = entity(Account.class, "a");
@@ -85,13 +104,20 @@ class ErasingMessagesTest {
         }
     }
 
+    static final class Basket extends Workflow<Basket, Purchase.Plan> {
+        Basket() {
+            parallel("both", branch("charge", plan -> ask(Account.class, "a", new Account.Charge())));
+        }
+    }
+
     private final List<Integer> erased = new ArrayList<>();
     private boolean isBroken;
     private final ApplicationKit app = ApplicationKit.of(
             Node.named("bank")
                     .entity(Account.class, () -> new Account(erased))
                     .entity(Bank.class, () -> new Bank(() -> isBroken))
-                    .entity(Purchase.class, Purchase::new),
+                    .entity(Purchase.class, Purchase::new)
+                    .entity(Basket.class, Basket::new),
             1);
     private final EntityRef<Account> account = app.entity(Account.class, "a");
     private final EntityRef<Bank> bank = app.entity(Bank.class, "b");
@@ -151,5 +177,37 @@ class ErasingMessagesTest {
 
         assertThat(purchase.await(Purchase.status()).phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
         assertThat(purchase.await(Purchase.skip("charge")).phase()).isEqualTo(WorkflowStatus.Phase.DONE);
+    }
+
+    @Test
+    void a_branch_that_is_cut_off_waits_quietly() {
+        EntityRef<Basket> basket = app.entity(Basket.class, "p");
+        basket.await(Basket.start(new Purchase.Plan()));
+        app.advance(Duration.ofSeconds(1));
+
+        account.await(new Account.Cancel());
+        app.advance(Duration.ofHours(3));
+
+        assertThat(basket.await(Basket.status()).phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
+    }
+
+    @Test
+    void a_parked_ask_gets_the_reply_of_the_erasing_handler() {
+        account.await(new Account.Open());
+        CompletionStage<Integer> balance = account.ask(new Account.AwaitClose());
+        app.advance(Duration.ofMillis(100));
+
+        bank.await(new Bank.Send("drop"));
+
+        assertThat(app.await(balance)).isEqualTo(7);
+    }
+
+    @Test
+    void many_erasing_messages_share_their_sender_s_writes() {
+        bank.await(new Bank.DropMany(300));
+        app.settle();
+
+        assertThat(app.trace().lines().filter(line -> line.contains("Bank [b]") && line.contains("commit")))
+                .hasSizeBetween(2, 30);
     }
 }

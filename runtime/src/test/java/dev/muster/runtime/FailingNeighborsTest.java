@@ -14,6 +14,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Covers what a request may expect of the others in its entity's queue, and of the code around its handler. */
 class FailingNeighborsTest {
     private static final Duration BACKOFF = Duration.ofSeconds(5);
+    private static final AtomicInteger LOADS = new AtomicInteger();
 
     private final ApplicationKit app = ApplicationKit.of(
             Node.named("tally")
@@ -68,6 +70,10 @@ class FailingNeighborsTest {
         protected void onActivate() {
             if (id().equals("eager")) {
                 save(List.of(1));
+            } else if (id().equals("loading")) {
+                LOADS.incrementAndGet();
+                self().tell(new Add("n/a"));
+                self().tell(new Add("n/a"));
             }
         }
     }
@@ -109,6 +115,19 @@ class FailingNeighborsTest {
             kit.settle();
             assertThat(moving.await(new Tally.Get())).hasSize(20).isSorted();
         });
+    }
+
+    @Test
+    void failing_tells_from_on_activate_neither_escape_the_backoff_nor_multiply() {
+        EntityRef<Tally> loading = app.entity(Tally.class, "loading");
+        loading.tell(new Tally.Add("n/a"));
+        app.advance(Duration.ofSeconds(1));
+        loading.tell(new Tally.Add("n/a"));
+        loading.tell(new Tally.Add("n/a"));
+
+        app.advance(Duration.ofHours(1));
+
+        assertThat(LOADS.get()).isBetween(10, 20);
     }
 
     @Test

@@ -460,7 +460,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return new Effect.Done();
         }
         if (code.equals(FailureCodec.RECEIVER_ERASED)) {
-            run.saga().onReceiverErased(run.progress().turn(), reason, context.nowMillis());
+            run.saga().onReceiverErased(run.progress().turn(), reason);
             return transition.toWrite().thenDone();
         }
         // A child that cannot start quotes the exception.

@@ -32,7 +32,7 @@ public final class WorkflowReminders<P> {
     private static final long MIN_SIGNAL_RECHECK_MILLIS = Duration.ofDays(1).toMillis();
 
     /**
-     * The minimum interval at which a stuck workflow that waits for an entity's reply renews its entry in the
+     * The minimum interval at which a stuck workflow that waits for a reply or an operator renews its entry in the
      * stuck-workflow registry.
      */
     private static final long MIN_STUCK_RENEWAL_MILLIS = 60_000;
@@ -117,7 +117,9 @@ public final class WorkflowReminders<P> {
             Duration backoff = Duration.ofMillis(run.saga().backoffMillis());
             // A shard that starts finds an interrupted call by its early wake-up, even if its step has been missing.
             return next.awaited() == AwaitedInput.CALL ? Collections.min(List.of(backoff, CALL_TIMEOUT)) : backoff;
-        } else if (next.isStuck() && next.awaited() == AwaitedInput.ANSWER && !next.hasUnstoredResult()) {
+        } else if (next.isStuck()
+                && (next.awaited() == AwaitedInput.ANSWER || next.awaited() == AwaitedInput.NONE)
+                && !next.hasUnstoredResult()) {
             return Duration.ofMillis(
                     Math.max(MIN_STUCK_RENEWAL_MILLIS, run.saga().backoffMillis()));
         }

@@ -19,6 +19,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.observation.Tracer;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -327,7 +328,11 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             throw noLeaseException();
         }
         String trace = gateway.observer().traceTell(id, request.getClass());
-        RequestDelivery delivery = gateway.typeContext().toDelivery(id, request, gateway.tellRetrier(), null, trace);
+        ReplyTo replyTo =
+                sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
+                        ? new ActivationTell(gateway.tellRetrier())
+                        : gateway.tellRetrier();
+        RequestDelivery delivery = gateway.typeContext().toDelivery(id, request, replyTo, null, trace);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }

@@ -59,7 +59,7 @@ public final class DeliveryTracker {
     private @Nullable DeliveryState deliveryState;
     /**
      * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
-     * {@link DeferredOutboxReply}, {@link OutgoingMessage} or {@link PlainEntry}.
+     * {@link DeferredOutboxReply}, {@link OutgoingMessage} or {@link PlainEntries}.
      */
     private @Nullable Object currentInput;
 
@@ -68,7 +68,7 @@ public final class DeliveryTracker {
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
 
-    private record PlainEntry(DeliveryEntry entry) {}
+    private record PlainEntries(List<DeliveryEntry> entries) {}
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
@@ -129,9 +129,9 @@ public final class DeliveryTracker {
         currentInput = answered;
     }
 
-    /** Makes the next write store an entry in place of the current input. */
-    public void beginEntry(DeliveryEntry entry) {
-        currentInput = new PlainEntry(entry);
+    /** Makes the next write store entries in place of the current input. */
+    public void beginEntries(List<DeliveryEntry> entries) {
+        currentInput = new PlainEntries(entries);
     }
 
     public void clearCurrentInput() {
@@ -188,8 +188,8 @@ public final class DeliveryTracker {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
-        if (currentInput instanceof PlainEntry plain) {
-            entries.add(plain.entry());
+        if (currentInput instanceof PlainEntries plain) {
+            entries.addAll(plain.entries());
         } else if (currentInput instanceof Reminder due) {
             entries.add(nextOccurrence(due, now));
         } else if (currentInput instanceof OutgoingMessage message) {

@@ -60,6 +60,7 @@ public final class EntityBehavior {
     private @Nullable PendingWrite pendingWrite;
 
     private boolean hasBeenWatched;
+    private boolean isActivating;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
@@ -194,10 +195,18 @@ public final class EntityBehavior {
 
     /** Runs the entity's {@code onActivate} callback after recovery. */
     public List<BehaviorOutput> activate() {
-        return runUserCode(() -> {
+        isActivating = true;
+        List<BehaviorOutput> outputs = runUserCode(() -> {
             onActivate.run();
             return List.of();
         });
+        isActivating = false;
+        return outputs;
+    }
+
+    /** Returns whether this is the given entity, and its {@code onActivate} is running. */
+    public boolean isActivating(Class<?> type, String entityId) {
+        return isActivating && entityId.equals(id) && type.getSimpleName().equals(handlers.typeName());
     }
 
     /**

@@ -32,7 +32,7 @@ final class DeferredAsks {
         if (delivery.replyTo().isOneWay()) {
             return;
         }
-        DeferredRequest request = new DeferredRequest(delivery.withoutContent(), requestType);
+        DeferredRequest request = new DeferredRequest(replies, delivery.withoutContent(), requestType);
         pending.add(request);
         replies.add(request);
     }
@@ -43,6 +43,17 @@ final class DeferredAsks {
      */
     void returnUnsentReplies() {
         returnForRetry(pending.stream().filter(request -> request.hasReply).toList(), ReturnCause.WRITE_POSTPONED);
+    }
+
+    /** Puts those requests back into their queues instead, because a retry would arrive after the coming erasure. */
+    void requeueUnsentReplies() {
+        unsentCount = 0;
+        for (DeferredRequest request : List.copyOf(pending)) {
+            if (request.hasReply) {
+                request.hasReply = false;
+                request.queue.add(request);
+            }
+        }
     }
 
     /** Returns whether a handler has given a reply that is waiting for its commit. */
@@ -69,12 +80,14 @@ final class DeferredAsks {
      * handler and its write succeed. Otherwise the instance stops and the request is returned for a retry.
      */
     private final class DeferredRequest implements DeferredReplyQueue.Caller {
+        private final DeferredReplyQueue queue;
         private final RequestDelivery delivery;
         private final Class<?> requestType;
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
-        DeferredRequest(RequestDelivery delivery, Class<?> requestType) {
+        DeferredRequest(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+            this.queue = queue;
             this.delivery = delivery;
             this.requestType = requestType;
         }

@@ -93,7 +93,11 @@ public final class DeferredReplies implements EntityFeature {
 
     @Override
     public void onDiscarded(Turn turn) {
-        asks.returnUnsentReplies();
+        if (turn instanceof RequestTurn request && request.needsConfirmation()) {
+            asks.requeueUnsentReplies();
+        } else {
+            asks.returnUnsentReplies();
+        }
         parked.onEffectsDiscarded(turn.input());
     }
 

@@ -21,6 +21,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -484,7 +485,9 @@ public final class Activation extends EntityMailbox {
         if (message instanceof FeatureInput command) {
             command.refuse("the entity is in restart backoff after repeated failures; try again");
         } else if (message instanceof RequestDelivery tell && tell.replyTo().isOneWay()) {
-            getOrCreateQueue().stashDuringBackoff(tell);
+            if (!(tell.replyTo() instanceof ActivationTell)) {
+                getOrCreateQueue().stashDuringBackoff(tell);
+            }
         } else {
             rejector().rejectDuringBackoff((RequestDelivery) Objects.requireNonNull(message));
         }

@@ -39,6 +39,10 @@ public final class RequestTurn extends Turn {
         return requestType;
     }
 
+    public boolean needsConfirmation() {
+        return needsConfirmation;
+    }
+
     /** Runs the handler of the decoded request, and performs its outputs. */
     void handle(Object request) {
         EntityMailbox mailbox = instance().mailbox();
@@ -142,7 +146,7 @@ public final class RequestTurn extends Turn {
     @Override
     protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
         if (needsConfirmation && delivery.key() instanceof OutboxMessageKey key) {
-            instance().getOrCreateTracker().beginEntry(HandledMessage.erasing(key));
+            instance().getOrCreateTracker().beginEntries(List.of(HandledMessage.erasing(key)));
             return instance().behavior().storeDeliveryState();
         }
         return blocked.isErasure()

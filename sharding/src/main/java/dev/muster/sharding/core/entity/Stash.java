@@ -78,7 +78,7 @@ final class Stash {
         } else if (!delivery.replyTo().isOneWay()) {
             askCount += sign;
         }
-        backedOffCount = Math.max(0, backedOffCount + sign * Integer.signum(backedOffCount));
+        backedOffCount = Math.max(0, backedOffCount + Math.min(0, sign));
         bytes += (long) sign * delivery.estimatedBytes();
     }
 

@@ -25,6 +25,7 @@ import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -76,6 +77,9 @@ public final class MessageRelay implements EntityFeature {
 
     private long progressFlushNanos;
     private long lastErasureAttemptNanos;
+
+    /** The challenges of erasing messages that wait for a {@link ConfirmationTurn}. Null if there is none. */
+    private @Nullable List<SendOutcome> unconfirmed;
     /** An input that waits for a node lease, and needs the relay of the current instance. */
     private interface RelayInput extends FeatureInput {
         void handle(MessageRelay relay);
@@ -182,6 +186,23 @@ public final class MessageRelay implements EntityFeature {
             if (!mailbox.isWriting()) {
                 sendPending();
             }
+        }
+    }
+
+    void confirmErasure(SendOutcome challenge) {
+        if (unconfirmed == null) {
+            unconfirmed = new ArrayList<>();
+            mailbox.tell((RelayInput) MessageRelay::storeConfirmations);
+        }
+        unconfirmed.add(challenge);
+    }
+
+    private void storeConfirmations() {
+        List<SendOutcome> challenges = unconfirmed;
+        Outbox outbox = tracker.outbox();
+        unconfirmed = null;
+        if (challenges != null && outbox != null) {
+            new ConfirmationTurn(instance, this, outbox, challenges).handle();
         }
     }
 

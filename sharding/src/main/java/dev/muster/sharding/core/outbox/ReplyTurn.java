@@ -7,7 +7,6 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
-import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFailure;
@@ -83,8 +82,7 @@ final class ReplyTurn extends Turn {
             }
         } else if (notice instanceof InboxNotice.Challenge challenge
                 && challenge.token() == InboxNotice.Challenge.ERASURE_TOKEN) {
-            relay.tracker().beginEntry(new DeliveryEntry.MessageErases(message.number()));
-            perform(behavior.storeDeliveryState());
+            relay.confirmErasure(outcome);
         } else if (notice instanceof InboxNotice.Challenge challenge) {
             outbox.onChallenge(message, challenge.token());
         } else if (notice instanceof InboxNotice.AlreadyHandled) {
@@ -116,14 +114,6 @@ final class ReplyTurn extends Turn {
     @Override
     protected boolean isStoredWork() {
         return true;
-    }
-
-    /** Resends a message that is still in flight, because the write has only recorded that it erases its receiver. */
-    @Override
-    protected void onCommitted(boolean isErasure) {
-        if (InboxNotice.of(outcome.failure()) != null) {
-            outbox.onChallenge(message, 0);
-        }
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.codec.CborText;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
@@ -188,8 +189,9 @@ final class SimulatedNetwork {
         if (!message.isSettlementQuery() && !message.isPoll()) {
             cluster.trace().addMessage(Trace.Kind.REQUEST, message.sender(), delivery.label(), message::describe);
         }
+        OneWayReplyTo retrier = (tell, reason) -> returnTell(message, target, reason);
         ReplyTo replyTo = message.correlationId() == 0
-                ? (OneWayReplyTo) (tell, reason) -> returnTell(message, target, reason)
+                ? delivery.replyTo() instanceof ActivationTell ? new ActivationTell(retrier) : retrier
                 : new NetworkReplyTo(message, target);
         message.origin().node().openPolls().setOwner(delivery.replyTo(), owner);
         target.shard().deliver(delivery.withReplyTo(replyTo));

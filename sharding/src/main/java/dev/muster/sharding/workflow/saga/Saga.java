@@ -349,11 +349,9 @@ public final class Saga {
     }
 
     /** Handles a message whose receiver was erased before it could reply. Only an operator can tell what it has done. */
-    public void onReceiverErased(int stepTurn, String reason, long nowMillis) {
-        if (phase != SagaPhase.RUNNING) {
-            onStepRejected(stepTurn, reason, nowMillis);
-        } else if (!isStale(stepTurn)) {
-            isOutcomeUnknown = true;
+    public void onReceiverErased(int stepTurn, String reason) {
+        if (!isStale(stepTurn)) {
+            isOutcomeUnknown |= phase == SagaPhase.RUNNING;
             markStuck(reason, AwaitedInput.NONE);
         }
     }
