@@ -1,5 +1,6 @@
 // The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
-import { element, listenWhileVisible, showConnection } from "./page.js";
+import { listen } from "./muster-events.js";
+import { element, showConnection } from "./page.js";
 
 const STAGES = {
   HELD: "Held",
@@ -21,7 +22,7 @@ function watchPage(newTokens) {
   element("newer").disabled = tokens.length === 0;
   element("older").disabled = true;
   stopWatching();
-  stopWatching = listenWhileVisible(`/live/orders?${query}`, {
+  stopWatching = listen(`/live/orders?${query}`, {
     message: showPage,
     disconnected: () => showConnection("doubt", "Reconnecting…"),
     // A release that changes the view's indexes may refuse the tokens of the previous one.

@@ -1,5 +1,6 @@
 // The seat map. Buttons only send requests; seats and the order's status change when a watch reports it.
-import { element, listenWhileVisible, showConnection } from "./page.js";
+import { call, listen } from "./muster-events.js";
+import { element, showConnection } from "./page.js";
 
 const newId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
 // The customer and the orders last as long as the tab, so that a reload loses nothing.
@@ -45,7 +46,7 @@ function watchOrder(order) {
   unwatchOrder();
   openOrder = order;
   element("checkout").disabled = element("release").disabled = true;
-  stopWatchingOrder = listenWhileVisible(`/orders/${order}/status`, { message: showOrder });
+  stopWatchingOrder = listen(`/orders/${order}/status`, { message: showOrder });
   showSeats();
 }
 
@@ -78,7 +79,7 @@ async function showBalance() {
 
 async function post(path, successText = "") {
   try {
-    const response = await fetch(path, { method: "POST", headers: { "Idempotency-Key": newId() } });
+    const response = await call(path);
     element("message").textContent = response.ok ? successText : (await response.json()).detail;
   } catch {
     element("message").textContent = "The shop did not reply. The request may or may not have been handled.";
@@ -123,7 +124,7 @@ element("hold").onclick = async () => {
 addEventListener("focus", () => openOrder && !stopWatchingOrder && !isRequestPending && watchOrder(openOrder));
 saveSession();
 showBalance();
-listenWhileVisible("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
+listen("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
 if (session.orders.length) {
   watchOrder(session.orders.at(-1));
 }

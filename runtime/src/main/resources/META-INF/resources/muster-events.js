@@ -1,11 +1,20 @@
-// Keeps a stream of server-sent events open. An EventSource reconnects after a broken connection, but closes for good
-// after an error status, such as a proxy's 502. This module then opens a new one, which continues after the last event.
+// Connects a page to a cluster. `listen` keeps a stream of server-sent events open, and `call` sends a request that
+// takes effect once. All of them share one WebSocket if the server offers it, and use HTTP otherwise.
 
 const MIN_BACKOFF_MILLIS = 1000;
 const MAX_BACKOFF_MILLIS = 30000;
+const MAX_STREAM_SILENCE_MILLIS = 45000; // Three keep-alive comments.
+const MAX_SOCKET_SILENCE_MILLIS = 25000; // Two heartbeats, and some more.
+const MAX_ATTEMPT_MILLIS = 35000;
+const MAX_MESSAGE_BYTES = 16384;
+const SOCKET_PAUSE_MILLIS = 60000;
+const EVENT_STREAM = "text/event-stream";
+const USE_HTTP = 421;
 
 // A 404 is temporary while a deployment adds the route.
 const isPermanent = (status) => status === 204 || (status >= 400 && status < 500 && ![404, 408, 429].includes(status));
+const withJitter = (millis) => millis * (0.5 + Math.random() / 2);
+const encoder = new TextEncoder();
 
 /**
  * Listens to a stream, and returns a function that stops listening.
@@ -18,59 +27,79 @@ const isPermanent = (status) => status === 204 || (status >= 400 && status < 500
  *   connected                      is called whenever a response starts
  *   refused                        gets a status such as 403, after which no further attempt is made
  *
- * The options are those of EventSource, such as { withCredentials: true }.
+ * Options: withCredentials sends cookies to another origin, and socket: false keeps the stream on HTTP.
  */
 export function listen(url, handlers, options = {}) {
   const address = new URL(url, document.baseURI);
   const lifetime = new AbortController();
   let backoffMillis = MIN_BACKOFF_MILLIS;
-  let source, retry, probe;
+  let attempt, timer, lastEventId;
 
-  function connect() {
-    disconnect();
-    source = new EventSource(address, options);
-    for (const name of ["message", "started", "gap", "failed"]) {
-      source.addEventListener(name, (event) => {
-        if (event.lastEventId) {
-          address.searchParams.set("lastEventId", event.lastEventId); // A new EventSource cannot set Last-Event-ID.
-        }
-        handlers[name]?.(JSON.parse(event.data));
-      });
+  function notify(name, getArgument = () => {}) {
+    try {
+      handlers[name]?.(getArgument());
+    } catch (error) {
+      reportError(error);
     }
-    source.onopen = () => {
-      backoffMillis = MIN_BACKOFF_MILLIS;
-      handlers.connected?.();
-    };
-    source.onerror = () => {
-      if (source.readyState === EventSource.CLOSED) {
-        retry = setTimeout(connect, backoffMillis * (0.5 + Math.random() / 2));
-        backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
-        stopIfRefused();
-      }
-      handlers.disconnected?.();
-    };
   }
 
-  // An EventSource does not expose the status that closed it, so this repeats the request.
-  async function stopIfRefused() {
-    const request = (probe = new AbortController());
-    const response = await fetch(address, {
-      headers: { Accept: "text/event-stream" },
-      credentials: options.withCredentials ? "include" : "same-origin",
-      cache: "no-store",
-      signal: request.signal,
-    }).catch(() => null);
-    request.abort();
-    if (response && isPermanent(response.status)) {
-      stop();
-      handlers.refused?.(response.status);
+  async function connect(isRenewal) {
+    disconnect();
+    const current = (attempt = new AbortController());
+    const isCurrent = () => attempt === current;
+    const expectBytes = () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => current.abort(), MAX_STREAM_SILENCE_MILLIS);
+    };
+    let retryMillis = null;
+    let isRenewing = false;
+    try {
+      expectBytes();
+      const { response, isOnSocket } = await openStream(address, lastEventId, options, current.signal);
+      if (!isCurrent()) {
+        return;
+      } else if (isPermanent(response.status)) {
+        notify("disconnected");
+        stop();
+        notify("refused", () => response.status);
+        return;
+      } else if (response.status === 200 && response.headers.get("Content-Type")?.startsWith(EVENT_STREAM)) {
+        if (isOnSocket) {
+          clearTimeout(timer);
+        }
+        backoffMillis = MIN_BACKOFF_MILLIS;
+        if (isRenewal !== true) {
+          notify("connected");
+        }
+        for await (const { id, event = "message", data, retry } of readEvents(response, isOnSocket ? () => {} : expectBytes)) {
+          if (!isCurrent()) {
+            return;
+          }
+          lastEventId = id || lastEventId;
+          retryMillis = /^\d+$/.test(retry) ? Number(retry) : retryMillis;
+          isRenewing = event === "renew";
+          if (data !== undefined && ["message", "started", "gap", "failed"].includes(event)) {
+            notify(event, () => JSON.parse(data));
+          }
+        }
+      }
+    } catch {
+      // The connection has failed or gone silent.
+    }
+    if (isCurrent() && isRenewing) {
+      connect(true);
+    } else if (isCurrent()) {
+      disconnect();
+      timer = setTimeout(connect, retryMillis ?? withJitter(backoffMillis));
+      backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+      notify("disconnected");
     }
   }
 
   function disconnect() {
-    clearTimeout(retry);
-    probe?.abort();
-    source?.close();
+    clearTimeout(timer);
+    attempt?.abort();
+    attempt = null;
   }
 
   function stop() {
@@ -84,4 +113,266 @@ export function listen(url, handlers, options = {}) {
   addEventListener("online", connect, { signal }); // The old connection may be dead without having reported it.
   connect();
   return stop;
+}
+
+/**
+ * Posts a request with a new idempotency key, and repeats it after a temporary failure. Returns a promise of the
+ * Response, which is rejected only if no response has come in time. The request may then have taken effect.
+ *
+ *   const response = await call("/rooms/lobby/say", "Hello");
+ *
+ * A string is sent as text, and any other body as JSON. Options:
+ *   key              the idempotency key; with null, none is sent and nothing is repeated
+ *   timeoutMillis    for how long attempts are made; one minute by default
+ *   headers          further headers; such a request uses HTTP
+ *   withCredentials, socket   as for `listen`
+ */
+export async function call(url, body, options = {}) {
+  const { key = crypto.getRandomValues(new Uint32Array(4)).join("-"), timeoutMillis = 60000 } = options;
+  const address = new URL(url, document.baseURI);
+  const isJson = body !== undefined && typeof body !== "string";
+  const request = {
+    method: "POST",
+    body: isJson ? JSON.stringify(body) : body,
+    headers: {
+      ...(body !== undefined && { "Content-Type": isJson ? "application/json" : "text/plain; charset=utf-8" }),
+      ...(key !== null && { "Idempotency-Key": encodeURIComponent(key) }),
+    },
+  };
+  const deadline = performance.now() + timeoutMillis;
+  for (let backoffMillis = 200; ; backoffMillis = Math.min(2 * backoffMillis, 3000)) {
+    const leftMillis = Math.max(1, Math.ceil(deadline - performance.now()));
+    const signal = AbortSignal.timeout(key === null ? leftMillis : Math.min(leftMillis, MAX_ATTEMPT_MILLIS));
+    const isLast = () => key === null || performance.now() + backoffMillis >= deadline;
+    try {
+      const response = await post(address, { ...request, signal }, options);
+      const content = await response.arrayBuffer(); // A broken body is a failed attempt too.
+      if (isLast() || ![408, 429, 502, 503, 504].includes(response.status)) {
+        return new Response(content.byteLength > 0 ? content : null, response);
+      }
+    } catch (error) {
+      if (isLast()) {
+        throw error;
+      }
+    }
+    await new Promise((resolve) => setTimeout(resolve, withJitter(backoffMillis)));
+  }
+}
+
+/** Opens all streams anew. A socket keeps the cookies that it was opened with, so call this after a sign-in or sign-out. */
+export function reconnect() {
+  for (const socket of [...sockets]) {
+    socket.close();
+  }
+}
+
+const overHttp = (address, request, options) =>
+  fetch(address, {
+    ...request,
+    headers: { ...request.headers, ...options.headers },
+    credentials: options.withCredentials ? "include" : "same-origin",
+    cache: "no-store",
+  });
+
+async function post(address, request, options) {
+  const socket = options.socket !== false && !options.headers && [...sockets].findLast((open) => open.canCall(address));
+  const response = socket && (await socket.send(address, request));
+  // The page may have signed in since it opened the socket.
+  return response && ![USE_HTTP, 401].includes(response.status) ? response : overHttp(address, request, options);
+}
+
+/** Asks over HTTP first. A server with a socket answers only with its path, and any other one with the stream. */
+async function openStream(url, lastEventId, options, signal) {
+  const address = new URL(url);
+  const headers = { Accept: EVENT_STREAM };
+  if (lastEventId) {
+    address.searchParams.set("lastEventId", lastEventId);
+    if (address.origin === location.origin) {
+      headers["Last-Event-ID"] = lastEventId; // For another origin, it would need a preflight.
+    }
+  }
+  const get = (Accept) => overHttp(address, { headers: { ...headers, Accept }, signal }, options);
+  const first = await get(options.socket === false || options.headers ? EVENT_STREAM : `${EVENT_STREAM}; muster-socket=1`);
+  const offer = first.status === 204 && first.headers.get("Muster-Socket");
+  if (!offer) {
+    return { response: first };
+  }
+  const socket = await Socket.accept(new URL(first.url), offer);
+  const response = await socket?.send(new URL(first.url), { method: "GET", headers, signal });
+  return response && response.status !== USE_HTTP ? { response, isOnSocket: true } : { response: await get(EVENT_STREAM) };
+}
+
+/** Yields the fields of each event. */
+async function* readEvents(response, onBytes) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let line = "";
+  let fields = {};
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    onBytes();
+    const pieces = part.value.split("\n");
+    const rest = pieces.pop();
+    for (const piece of pieces) {
+      const [, name, value] = /^([^:]*):? ?(.*?)\r?$/s.exec((line + piece).replace(/^\r$/, ""));
+      if (name) {
+        fields[name] = name === "data" && "data" in fields ? `${fields.data}\n${value}` : value;
+      } else if (line + piece === "" || line + piece === "\r") {
+        yield fields;
+        fields = {};
+      }
+      line = "";
+    }
+    line += rest;
+  }
+}
+
+const sockets = new Set();
+const failuresByUrl = new Map();
+addEventListener("pagehide", reconnect);
+addEventListener("online", reconnect);
+
+/** A WebSocket that carries requests, and returns their responses as `fetch` would. */
+class Socket {
+  #responses = new Map();
+  #lastId = 0;
+  #timer;
+  #webSocket;
+  isOpen = false;
+  isRetired = false;
+
+  /** Returns the open socket for a server's offer, or nothing if the stream should use HTTP. */
+  static async accept(address, offer) {
+    const [socketPath, requestPath, cookies] = offer.split(" ");
+    if (!address.pathname.endsWith(requestPath)) {
+      return null;
+    }
+    const base = address.origin + address.pathname.slice(0, -requestPath.length); // A proxy may remove a prefix.
+    const url = base.replace(/^http/, "ws") + socketPath;
+    const failures = failuresByUrl.get(url);
+    if (failures?.allowed <= 0 && performance.now() < failures.untilMillis) {
+      return null;
+    }
+    let socket = [...sockets].find((known) => known.url === url && known.cookies === cookies && !known.isRetired);
+    if (!socket) {
+      sockets.forEach((known) => known.url === url && known.retire());
+      socket = new Socket(url, base, cookies);
+    }
+    if (await socket.opened) {
+      return socket;
+    } else if (failuresByUrl.get(url)?.allowed <= 0) {
+      return null;
+    }
+    throw new Error("The socket could not be opened");
+  }
+
+  constructor(url, base, cookies) {
+    Object.assign(this, { url, base, cookies });
+    this.#webSocket = Object.assign(new WebSocket(url), { binaryType: "arraybuffer" });
+    this.opened = new Promise((resolve) => (this.settle = resolve));
+    this.#webSocket.onopen = () => {
+      this.isOpen = true;
+      failuresByUrl.set(url, { allowed: 5 }); // Where a socket has worked, a failure is probably that of one node.
+      this.settle(true);
+    };
+    this.#webSocket.onmessage = ({ data }) => this.#receive(new Uint8Array(data));
+    this.#webSocket.onclose = () => this.#fail();
+    this.#expectMessage();
+    sockets.add(this);
+  }
+
+  /** The socket of the HTTP API is under /entities/, and so are its requests. */
+  canCall(address) {
+    const isUnder = (path) => address.href.startsWith(this.base + path);
+    return this.isOpen && !this.isRetired && isUnder("/") && isUnder("/entities/") === this.url.endsWith("/entities/socket");
+  }
+
+  /** Returns a promise of the response, or nothing if the request is too large. */
+  send(address, { method, headers, body = "", signal }) {
+    const id = ++this.#lastId;
+    const target = (address.origin + address.pathname + address.search).slice(this.base.length);
+    const lines = Object.entries({ ...headers, "Muster-Cookies": this.cookies }).map(([name, value]) => `${name}: ${value}\n`);
+    const message = encoder.encode(`${id} ${method} ${target}\n${lines.join("")}\n${body}`);
+    if (message.length > MAX_MESSAGE_BYTES) {
+      return null;
+    }
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      if (!this.isOpen) {
+        throw new Error("The socket has closed");
+      }
+      this.#responses.set(id, { resolve, reject });
+      signal.addEventListener("abort", () => {
+        if (this.#responses.has(id)) {
+          this.#webSocket.send(`${id} CANCEL`);
+          this.#end(id, signal.reason);
+        }
+      });
+      this.#webSocket.send(message);
+    });
+  }
+
+  /** Takes no further requests, and closes after the last response. */
+  retire() {
+    this.isRetired = true;
+    if (this.isOpen && this.#responses.size === 0) {
+      this.close();
+    }
+  }
+
+  close() {
+    clearTimeout(this.#timer);
+    this.isOpen = false;
+    sockets.delete(this);
+    this.#webSocket.onmessage = this.#webSocket.onclose = this.#webSocket.onopen = null;
+    this.#webSocket.close();
+    this.settle(false);
+    [...this.#responses.keys()].forEach((id) => this.#end(id, new Error("The socket has closed")));
+  }
+
+  #fail() {
+    if (!this.isOpen) {
+      const allowed = (failuresByUrl.get(this.url)?.allowed ?? 1) - 1;
+      failuresByUrl.set(this.url, { allowed, untilMillis: performance.now() + SOCKET_PAUSE_MILLIS });
+    }
+    this.close();
+  }
+
+  #expectMessage() {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#fail(), MAX_SOCKET_SILENCE_MILLIS);
+  }
+
+  #receive(bytes) {
+    this.#expectMessage();
+    const decode = (part) => new TextDecoder().decode(part);
+    const lineEnd = bytes.indexOf(10);
+    const [idText, kind] = decode(bytes.subarray(0, lineEnd)).split(" ");
+    const content = bytes.subarray(lineEnd + 1);
+    const response = this.#responses.get(Number(idText));
+    if (kind === "C") {
+      this.retire();
+    } else if (response && kind === "H") {
+      const [status, ...lines] = decode(content).split("\n");
+      const headers = lines.map((line) => /^([^:]+): (.*)$/s.exec(line).slice(1));
+      const body = new ReadableStream({ start: (controller) => (response.body = controller) });
+      response.resolve(new Response(["204", "205", "304"].includes(status) ? null : body, { status: Number(status), headers }));
+    } else if (response && kind === "D") {
+      response.body.enqueue(content);
+    } else if (response) {
+      this.#end(Number(idText), kind === "E" ? null : new Error("The server has aborted the response"));
+    }
+  }
+
+  #end(id, error) {
+    const { body, reject } = this.#responses.get(id);
+    this.#responses.delete(id);
+    if (error) {
+      reject(error);
+      body?.error(error);
+    } else {
+      body.close();
+    }
+    if (this.isRetired) {
+      this.retire();
+    }
+  }
 }

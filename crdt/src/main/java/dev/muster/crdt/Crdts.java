@@ -19,11 +19,13 @@ import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.crdt.replication.MemberRoles;
 import dev.muster.crdt.replication.ReplicationStats;
 import dev.muster.crdt.replication.ReplicatorActor;
+import dev.muster.crdt.simulation.SimulatedReplica;
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
@@ -68,7 +70,7 @@ import org.slf4j.Logger;
  *
  * <p>Thread safe. Stages that have to wait are completed on a dedicated thread pool, so their callbacks may block.
  */
-public final class Crdts implements Values, AutoCloseable {
+public final class Crdts implements ReplicatedData, AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Crdts.class);
 
     private static final long REPLY_GRACE_MILLIS = 1000;
@@ -139,7 +141,7 @@ public final class Crdts implements Values, AutoCloseable {
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
         this.store = new CrdtStore(self.uid(), clock, System::currentTimeMillis);
-        this.handleContext = new HandleContext(blocking, threads, new HandleReplication());
+        this.handleContext = new HandleContext(blocking, threads::delayed, new HandleReplication());
         this.values = new StoreBackedValues.TopLevel(store, handleContext);
         this.topics = new PresenceTopics(self, store, handleContext, settings.hideAfter(), System::nanoTime);
         this.stats = new ReplicationStats();
@@ -274,6 +276,7 @@ public final class Crdts implements Values, AutoCloseable {
      * @param after the last key of the previous page, or an empty string for the first page
      * @param limit the size of the page, 1 to 10,000. A shorter page is the last
      */
+    @Override
     public List<String> keys(KeyKind kind, String prefix, String after, int limit) {
         return KeyListing.list(store, kind, prefix, after, limit);
     }
@@ -339,6 +342,7 @@ public final class Crdts implements Values, AutoCloseable {
     }
 
     /** Returns the bounded counters, which never fall below zero. */
+    @Override
     public BoundedCounters boundedCounters() {
         return key -> new SlotBoundedCounter(
                 store.slot(CrdtStore.requireValidKey(null, key, Key.Type.BOUNDED_COUNTER)),
@@ -354,6 +358,7 @@ public final class Crdts implements Values, AutoCloseable {
      * @param topic the name of the topic; 1 byte to 1 KiB in UTF-8
      * @throws IllegalArgumentException if the name is empty, too long, not valid Unicode, or contains U+0000
      */
+    @Override
     public Presence presence(String topic) {
         return topics.topic(topic);
     }
@@ -375,6 +380,7 @@ public final class Crdts implements Values, AutoCloseable {
      *     the cluster has too few members
      * @throws IllegalStateException if the level is {@link Level#STORED} and this node has no durable keys
      */
+    @Override
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         if (level.equals(Level.STORED) && log == null) {
             throw new IllegalStateException(
@@ -394,6 +400,7 @@ public final class Crdts implements Values, AutoCloseable {
      * @return a stage that fails with {@link NotCaughtUp} on timeout, or immediately if the missing writes are lost. A
      *     failure changes no data.
      */
+    @Override
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
         SessionToken missing = store.missingPartOf(token);
@@ -448,6 +455,12 @@ public final class Crdts implements Values, AutoCloseable {
         } catch (ExecutionException impossible) {
             throw new AssertionError("The replicator's stop future must never fail", impossible);
         }
+    }
+
+    /** Returns the handles on a replica of a test kit. */
+    @Internal
+    public static ReplicatedData handlesOf(SimulatedReplica replica) {
+        return new SimulatedData(replica);
     }
 
     private static void requireMemberLevel(Level level) {

@@ -49,7 +49,8 @@ class ChangesStageTest {
      */
     private static final class Node implements HandleContext.Replication {
         final CrdtStore store;
-        final HandleContext handleContext = new HandleContext(Runnable::run, NodeThreads.standalone("test"), this);
+        final HandleContext handleContext =
+                new HandleContext(Runnable::run, NodeThreads.standalone("test")::delayed, this);
         volatile boolean isClosed;
 
         Node(long uid) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import dev.muster.crdt.ReplicatedData;
 import dev.muster.runtime.coordination.Cells;
 import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.kit.DeclaredApplication;
@@ -9,6 +10,7 @@ import dev.muster.runtime.kit.GuardedTopic;
 import dev.muster.runtime.kit.GuardedViewQuery;
 import dev.muster.runtime.kit.SeedExplorer;
 import dev.muster.runtime.kit.SeedRun;
+import dev.muster.runtime.kit.SimulatedReplication;
 import dev.muster.runtime.kit.TraceFormat;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -51,9 +53,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The kit takes the builder that the application starts its nodes with, and runs its entities, workflows, reminders,
- * outbox messages, consumers, locks and cells on three simulated nodes. They are run by the same code as on a real node. Only the
- * clock, the threads, the network and the store are replaced, and no port or file is opened. Leader elections, replicated data and
- * web pages are not simulated.
+ * outbox messages, consumers, schedules, replicated data, locks and cells on three simulated nodes. They are run by the same code as on a real node. Only the
+ * clock, the threads, the network and the store are replaced, and no port or file is opened. Leader elections and web pages are not simulated.
  *
  * <p>Nothing happens in the background. The application runs only while the test calls {@link #advance} or
  * {@link #settle}, or waits for a reply with {@code await}, {@code join} or {@code get}. Virtual time starts at
@@ -227,6 +228,16 @@ public final class ApplicationKit implements AutoCloseable {
     public Cells cells() {
         return DeclaredApplication.coordinationOf(run.requireOpenCluster().callingNode())
                 .cells();
+    }
+
+    /**
+     * Returns the replicated data and presence. Like {@link #locks}, they belong to the caller's node. The test has a
+     * replica of its own, which is a fourth member; call {@link #settle} before you read it.
+     *
+     * <p>When all nodes stop, only durable keys remain. The test's sessions then end, and it needs new handles.
+     */
+    public ReplicatedData replicated() {
+        return SimulatedReplication.dataOf(run.cluster().callingNode());
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.muster.crdt.Level;
 import dev.muster.crdt.Maps;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.Registers;
+import dev.muster.crdt.ReplicatedData;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.Sets;
 import dev.muster.membership.Member;
@@ -38,6 +39,9 @@ import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
+import dev.muster.runtime.schedule.Schedule;
+import dev.muster.runtime.schedule.Schedules;
+import dev.muster.runtime.schedule.Singleton;
 import dev.muster.runtime.startup.NodeStartup;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.timeline.Timeline;
@@ -52,6 +56,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.HotEntity;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Topic;
@@ -64,6 +69,7 @@ import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -97,7 +103,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node that has stopped cannot be restarted; start a new one instead. This class is thread safe.
  */
-public final class Node implements AutoCloseable {
+public final class Node implements ReplicatedData, AutoCloseable {
     private final NodeComponents components;
     private final NodeServices services;
 
@@ -290,16 +296,19 @@ public final class Node implements AutoCloseable {
      * Returns the replicated counters. Like all replicated data (CRDTs), a counter is updated locally at once, and the
      * update reaches the other members asynchronously.
      */
+    @Override
     public Counters counters() {
         return services.crdts().counters();
     }
 
     /** Returns the replicated sets, which any member can change without coordination. */
+    @Override
     public Sets sets() {
         return services.crdts().sets();
     }
 
     /** Returns the replicated registers, each of which holds a value that any member can overwrite. */
+    @Override
     public Registers registers() {
         return services.crdts().registers();
     }
@@ -314,6 +323,7 @@ public final class Node implements AutoCloseable {
      *     on timeout, or immediately if the cluster has too few members
      * @throws IllegalStateException if the level is {@code STORED} and this node has no durable keys
      */
+    @Override
     public CompletionStage<Void> flush(Level level, Duration timeout) {
         return services.crdts().flush(level, timeout);
     }
@@ -328,21 +338,25 @@ public final class Node implements AutoCloseable {
      * @return a stage that completes when this node has caught up; it fails with {@link dev.muster.crdt.NotCaughtUp} on
      *     timeout, or immediately if the missing data is lost
      */
+    @Override
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
         return services.crdts().catchUp(token, timeout);
     }
 
     /** Returns the replicated Boolean flags. */
+    @Override
     public Flags flags() {
         return services.crdts().flags();
     }
 
     /** Returns the replicated maps, whose values are replicated counters, sets, registers, flags or nested maps. */
+    @Override
     public Maps maps() {
         return services.crdts().maps();
     }
 
     /** Returns the replicated counters that never fall below zero. */
+    @Override
     public BoundedCounters boundedCounters() {
         return services.crdts().boundedCounters();
     }
@@ -354,6 +368,7 @@ public final class Node implements AutoCloseable {
      * @param after the last key of the previous page, or an empty string for the first page
      * @param limit the size of the page, 1 to 10,000. A shorter page is the last
      */
+    @Override
     public List<String> keys(KeyKind kind, String prefix, String after, int limit) {
         return services.crdts().keys(kind, prefix, after, limit);
     }
@@ -365,6 +380,7 @@ public final class Node implements AutoCloseable {
      * @param topic the name of the topic, 1 byte to 1 KiB in UTF-8
      * @throws IllegalArgumentException if the name is empty, too long, not valid Unicode, or contains U+0000
      */
+    @Override
     public Presence presence(String topic) {
         return services.crdts().presence(topic);
     }
@@ -522,6 +538,8 @@ public final class Node implements AutoCloseable {
         private final List<EntityType<?>> callOnlyTypes = new ArrayList<>();
         private final List<ConsumerDefinition<?>> consumers = new ArrayList<>();
         private final List<Consumer<Api>> apis = new ArrayList<>();
+        private final List<Singleton<?>> singletons = new ArrayList<>();
+        private final List<Schedule<?>> schedules = new ArrayList<>();
         private ViewDeclarations views = ViewDeclarations.NONE;
         private BiConsumer<Node, Routes> applicationRoutes = (node, routes) -> {};
         private @Nullable TlsSettings tls;
@@ -543,7 +561,8 @@ public final class Node implements AutoCloseable {
                     hasCoordination,
                     applicationRoutes,
                     apis,
-                    views);
+                    views,
+                    new Schedules(singletons, schedules));
         }
 
         /**
@@ -990,6 +1009,44 @@ public final class Node implements AutoCloseable {
                 throw new IllegalArgumentException("there are two consumers with the name [" + consumer.name() + "]");
             }
             consumers.add(consumer);
+            return this;
+        }
+
+        /**
+         * Keeps one entity active for as long as a node with this declaration runs. It starts without a request, is never
+         * passivated, and starts on another node when its own fails. Begin its work in {@code onActivate}. An erased
+         * singleton waits for its next request.
+         *
+         * @param type an entity type that this node hosts
+         * @throws IllegalArgumentException if the id is not valid
+         */
+        public <E extends Entity<E>> Builder singleton(Class<E> type, String id) {
+            singletons.add(new Singleton<>(type, id));
+            return this;
+        }
+
+        /**
+         * Sends a request to an entity at each occurrence of a cron expression, once for the whole cluster.
+         *
+         * <pre>{@code
+         * .schedule("nightly", "0 3 * * *", ZoneId.of("Europe/Paris"), Ranking.class, "all", new Ranking.Reset())
+         * }</pre>
+         *
+         * <p>A stored entity gets the request exactly once, as an outbox message, and any other at most once. If the
+         * whole cluster was down for one or more occurrences, the request is sent once when it is back. A release can
+         * change or remove the schedule. The node needs a store.
+         *
+         * @param name the key under which the progress is stored: 1 to 100 letters, digits, '_', '.' or '-'
+         * @param cron as for a recurring reminder
+         * @param type an entity type that this node hosts
+         * @throws IllegalArgumentException if the name is invalid or in use, or the cron expression or the id is invalid
+         */
+        public <E extends Entity<E>> Builder schedule(
+                String name, String cron, ZoneId zone, Class<E> type, String id, Request<E, ?> request) {
+            if (schedules.stream().anyMatch(other -> other.name().equals(name))) {
+                throw new IllegalArgumentException("there are two schedules with the name [" + name + "]");
+            }
+            schedules.add(Schedule.of(name, cron, zone, type, id, request));
             return this;
         }
 

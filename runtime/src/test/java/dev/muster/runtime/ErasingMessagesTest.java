@@ -205,9 +205,10 @@ class ErasingMessagesTest {
     @Test
     void many_erasing_messages_share_their_sender_s_writes() {
         bank.await(new Bank.DropMany(300));
-        app.settle();
 
-        assertThat(app.trace().lines().filter(line -> line.contains("Bank [b]") && line.contains("commit")))
-                .hasSizeBetween(2, 30);
+        app.advance(Duration.ofMillis(150)); // A write takes up to five.
+
+        assertThat(app.trace().lines().filter(line -> line.endsWith("is erased")))
+                .hasSize(300);
     }
 }

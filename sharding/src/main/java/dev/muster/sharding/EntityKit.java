@@ -201,4 +201,8 @@ public final class EntityKit<E extends Entity<E>> {
     public void advance(Duration duration) {
         host.advance(duration);
     }
+
+    Object lastingNode() {
+        return host.lastingNode();
+    }
 }

@@ -38,6 +38,16 @@ final class Wiring {
             }
 
             @Override
+            public EntityBehavior behaviorOf(Entity<?> entity) {
+                return BehaviorRuntime.behaviorOf(entity.runtime());
+            }
+
+            @Override
+            public Object hostOf(EntityKit<?> kit) {
+                return kit.lastingNode();
+            }
+
+            @Override
             public WorkflowDefinition<?> definitionOf(Workflow<?, ?> workflow) {
                 return (WorkflowDefinition<?>) workflow.definition();
             }

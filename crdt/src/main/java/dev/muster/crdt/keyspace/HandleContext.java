@@ -4,7 +4,6 @@ import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.membership.Subscription;
-import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The services that all handles of a node share: subscriptions, element decoding, and access to the replicator.
  *
  * @param executor runs user listeners, which may block
- * @param threads times the intervals between the calls of a listener
+ * @param delayed returns an executor that starts its tasks after a delay
  * @param replication performs the operations that involve other nodes
  */
-public record HandleContext(Executor executor, NodeThreads threads, Replication replication) {
+public record HandleContext(Executor executor, Function<Duration, Executor> delayed, Replication replication) {
     /** The replication operations that handles need. */
     public interface Replication {
         /** Completes once this node has all writes to the shard that the required number of members have observed. */
@@ -63,7 +63,7 @@ public record HandleContext(Executor executor, NodeThreads threads, Replication 
         return interval.isZero()
                 ? new CoalescingNotifier(executor, callback)
                 : new CoalescingNotifier(
-                        executor, threads.delayed(CrdtStore.requireValidDuration("interval", interval)), callback);
+                        executor, delayed.apply(CrdtStore.requireValidDuration("interval", interval)), callback);
     }
 
     /** Decodes an element. This is the only place where a failure of the user's decoder is wrapped and reported. */

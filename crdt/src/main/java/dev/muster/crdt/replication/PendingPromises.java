@@ -4,7 +4,6 @@ import dev.muster.crdt.Level;
 import dev.muster.crdt.LevelNotReached;
 import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
-import dev.muster.crdt.replication.ReplicatorActor.Command;
 import dev.muster.crdt.replication.ReplicatorActor.Take;
 import dev.muster.crdt.replication.ReplicatorActor.UndoTake;
 import java.util.HashMap;
@@ -12,14 +11,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The futures of callers that are waiting for the replicator, indexed by request ID. Not thread safe; only the
  * replicator actor uses it.
  */
-final class PendingPromises {
+public final class PendingPromises {
     private final Map<Long, Promise> promises = new HashMap<>();
     private final Map<Long, Take> takes = new HashMap<>();
     private final Executor callbackExecutor;
@@ -28,18 +27,18 @@ final class PendingPromises {
     /** A caller's future, with the factory for its exception if the request fails. */
     private record Promise(CompletableFuture<Void> future, Function<WaitOutcome, RuntimeException> failureFactory) {}
 
-    PendingPromises(Executor callbackExecutor) {
+    public PendingPromises(Executor callbackExecutor) {
         this.callbackExecutor = callbackExecutor;
     }
 
-    long registerLevelRequest(Level level, CompletableFuture<Void> future) {
+    public long registerLevelRequest(Level level, CompletableFuture<Void> future) {
         promises.put(
                 ++lastRequestId,
                 new Promise(future, outcome -> new LevelNotReached(level, outcome.reached(), outcome.needed())));
         return lastRequestId;
     }
 
-    long registerSessionCatchUp(CompletableFuture<Void> future) {
+    public long registerSessionCatchUp(CompletableFuture<Void> future) {
         promises.put(
                 ++lastRequestId,
                 new Promise(
@@ -48,21 +47,21 @@ final class PendingPromises {
         return lastRequestId;
     }
 
-    long registerTake(Take take) {
+    public long registerTake(Take take) {
         takes.put(++lastRequestId, take);
         return lastRequestId;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return promises.isEmpty() && takes.isEmpty();
     }
 
-    void onTakeFinished(TakeResult result, ActorRef<Command> actor) {
+    public void onTakeFinished(TakeResult result, Consumer<UndoTake> undo) {
         Take take = Objects.requireNonNull(takes.remove(result.requestId()));
-        callbackExecutor.execute(() -> completeTake(take, result, actor));
+        callbackExecutor.execute(() -> completeTake(take, result, undo));
     }
 
-    void onRequestFinished(WaitOutcome outcome) {
+    public void onRequestFinished(WaitOutcome outcome) {
         Promise promise = Objects.requireNonNull(promises.remove(outcome.requestId()));
         callbackExecutor.execute(() -> completePromise(promise, outcome));
     }
@@ -71,11 +70,11 @@ final class PendingPromises {
      * Completes a take. If the caller's future has already timed out or been completed, the amount is returned to the
      * counter.
      */
-    private static void completeTake(Take take, TakeResult result, ActorRef<Command> actor) {
+    private static void completeTake(Take take, TakeResult result, Consumer<UndoTake> undo) {
         switch (result.status()) {
             case TAKEN -> {
                 if (!take.promise().complete(true)) {
-                    actor.tell(new UndoTake(take.key(), take.amount()));
+                    undo.accept(new UndoTake(take.key(), take.amount()));
                 }
             }
             case INSUFFICIENT_VALUE -> take.promise().complete(false);

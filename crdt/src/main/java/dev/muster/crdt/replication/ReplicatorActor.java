@@ -408,7 +408,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private Behavior<Command> processReplicatorResults() {
         replicator.drainHandOverReports().forEach(this::logHandOver);
         ActorRef<Command> actor = getContext().getSelf();
-        replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor));
+        replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor::tell));
         replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);
         replicator.nextLogTask(System.nanoTime()).ifPresent(task -> task.dispatchTo(this));
         if (!promises.isEmpty() || stats.bufferedBytes > 0) {

@@ -23,7 +23,7 @@ public final class Handles implements HandleContext.Replication {
     }
 
     public static HandleContext handleContext(Executor executor) {
-        return new HandleContext(executor, NodeThreads.standalone("test"), new Handles());
+        return new HandleContext(executor, NodeThreads.standalone("test")::delayed, new Handles());
     }
 
     @Override

@@ -1,9 +1,9 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.net.InetAddress;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -22,8 +22,6 @@ record AccessPolicy(
         @Nullable Predicate<ApiCall> authorizer,
         boolean allowsAnyCaller,
         Set<String> origins) {
-    private static final List<String> PROXY_HEADERS =
-            List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP", "Via");
     private static final Pattern PORT = Pattern.compile(":[0-9]*$");
     private static final Pattern HEADER_NAMES = Pattern.compile("[\\w, -]{1,2000}");
 
@@ -57,7 +55,8 @@ record AccessPolicy(
      */
     private static boolean isLocal(Caller caller) {
         return caller.address().filter(InetAddress::isLoopbackAddress).isPresent()
-                && PROXY_HEADERS.stream().allMatch(name -> caller.headers(name).isEmpty())
+                && SocketPolicy.PROXY_HEADERS.stream()
+                        .allMatch(name -> caller.headers(name).isEmpty())
                 && caller.headers("Host").stream()
                         .allMatch(host ->
                                 HostName.of(PORT.matcher(host).replaceFirst("")).isLoopback());

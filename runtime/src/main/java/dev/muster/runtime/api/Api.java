@@ -55,6 +55,7 @@ public final class Api {
     private @Nullable Function<Caller, Optional<String>> authenticator;
     private @Nullable Predicate<ApiCall> authorizer;
     private boolean allowsAnyCaller;
+    private boolean requiresKeys;
     private Info info = new Info("Muster API", "1");
 
     record Exposure(Class<?> type, Class<?> request, boolean isQuery) {}
@@ -196,6 +197,15 @@ public final class Api {
     }
 
     /**
+     * Refuses a request to a stored entity with status 400 unless it has an {@code Idempotency-Key}, because browsers
+     * and proxies repeat requests by themselves. Queries need no key.
+     */
+    public Api requireIdempotencyKeys() {
+        requiresKeys = true;
+        return this;
+    }
+
+    /**
      * Lets browser pages from other origins call the API (CORS). By default, their requests are refused.
      *
      * @param allowed origins such as {@code https://shop.example.com} or {@code http://localhost:3000}
@@ -229,6 +239,10 @@ public final class Api {
             statuses.putIfAbsent(WorkflowRuntime.UNKNOWN_CODE, 404);
         }
         return Collections.unmodifiableMap(statuses);
+    }
+
+    boolean requiresKeys() {
+        return requiresKeys;
     }
 
     Set<Class<?>> workflows() {

@@ -25,6 +25,7 @@ public final class ApiDefinition {
     private final ApiSettings settings;
     private final AccessPolicy access;
     private final int maxMessageBytes;
+    private final boolean requiresKeys;
     private final Api.Info info;
     private final Map<String, Integer> rejectionStatuses;
 
@@ -36,6 +37,7 @@ public final class ApiDefinition {
         this.settings = settings;
         this.access = api.accessPolicy();
         this.info = api.info();
+        this.requiresKeys = api.requiresKeys();
         this.rejectionStatuses = api.rejectionStatuses();
         if (settings.port() >= 0
                 && !access.isOpen()
@@ -149,6 +151,10 @@ public final class ApiDefinition {
     /** Returns {@code muster.largest-message}. */
     int maxMessageBytes() {
         return maxMessageBytes;
+    }
+
+    boolean requiresKey(Operation operation) {
+        return requiresKeys && operation.acceptsIdempotencyKey() && operation.effects() == ApiProblem.Effects.POSSIBLE;
     }
 
     AccessPolicy access() {

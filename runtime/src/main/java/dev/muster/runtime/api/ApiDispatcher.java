@@ -18,6 +18,7 @@ import dev.muster.sharding.foundation.observation.Tracer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -120,6 +121,17 @@ public final class ApiDispatcher implements AutoCloseable {
         boolean isRetried = RetryStream.replaces(
                 response.status(), method, caller.header("Accept").orElse(null));
         return access.addCorsHeaders(isRetried ? response.toRetryStream() : response, caller);
+    }
+
+    /** Returns the CORS headers for a caller, or null if it is refused. The hooks run for each request instead. */
+    @Nullable
+    Map<String, String> admitToSocket(Caller caller) {
+        try {
+            access.requireAdmitted(caller);
+        } catch (ApiProblem refused) {
+            return null;
+        }
+        return access.addCorsHeaders(ApiResponse.noContent(), caller).headers();
     }
 
     /** Counts a response if it opens a watch, and returns it. */
@@ -256,6 +268,9 @@ public final class ApiDispatcher implements AutoCloseable {
         if (idempotency != null && !operation.acceptsIdempotencyKey()) {
             throw ApiProblem.invalid(
                     target.type() + " stores nothing, so it cannot honor an " + Idempotency.KEY_HEADER);
+        } else if (idempotency == null && definition.requiresKey(operation)) {
+            throw ApiProblem.invalid("this request requires an " + Idempotency.KEY_HEADER
+                    + " header, with a new value for each action and the same one for its retries");
         }
         byte[] json = target.isWatch() ? operation.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
         JsonCost cost = JsonCost.of(json);

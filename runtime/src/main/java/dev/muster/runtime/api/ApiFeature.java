@@ -101,6 +101,10 @@ public final class ApiFeature implements NodeFeature {
         }
     }
 
+    public Optional<URI> findAddress() {
+        return Optional.ofNullable(address);
+    }
+
     public URI address() {
         URI bound = address;
         if (bound == null) {

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,9 @@ public final class ApiServer implements HttpService, AutoCloseable {
                 limits.transferTimeout(),
                 limits.transferTimeout(),
                 limits.idleTimeout(),
-                /* acceptsBareLineFeeds= */ false);
+                /* acceptsBareLineFeeds= */ false,
+                dispatcher.settings().sockets(),
+                ServerSettings.PING_INTERVAL);
         this.server = new HttpServer(settings, this, dispatcher.memory(), tls);
     }
 
@@ -80,6 +83,7 @@ public final class ApiServer implements HttpService, AutoCloseable {
             case MALFORMED -> ProblemType.INVALID_REQUEST;
             case HEAD_TOO_LARGE -> ProblemType.HEADERS_TOO_LARGE;
             case BODY_TOO_LARGE -> ProblemType.BODY_TOO_LARGE;
+            case NO_SOCKET -> ProblemType.FORBIDDEN;
             case TOO_SLOW -> ProblemType.REQUEST_TIMEOUT;
             case NO_MEMORY, TOO_MANY_CONNECTIONS -> ProblemType.OVERLOADED;
         };
@@ -105,6 +109,17 @@ public final class ApiServer implements HttpService, AutoCloseable {
                         startWatch(response, events, caller, responder);
                     }
                 });
+    }
+
+    /** Under the prefix that a proxy already sends to this port. */
+    @Override
+    public String socketPath() {
+        return "/entities/socket";
+    }
+
+    @Override
+    public @Nullable Map<String, String> admitToSocket(RequestHead head) {
+        return dispatcher.admitToSocket(callerOf(head));
     }
 
     private void startWatch(ApiResponse response, ServerSentEvents events, Caller caller, Responder responder) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.api;
 
 import com.typesafe.config.Config;
+import dev.muster.runtime.http.SocketPolicy;
 import java.time.Duration;
 
 /**
@@ -9,7 +10,8 @@ import java.time.Duration;
  * @param port the port of the node's own API server; 0 picks a free one, and -1 turns the server off
  * @param maxRequests how many requests may be in progress at once
  */
-public record ApiSettings(String host, int port, int maxBodyBytes, int maxRequests, Server server) {
+public record ApiSettings(
+        String host, int port, int maxBodyBytes, int maxRequests, Server server, SocketPolicy sockets) {
     private static final long MIN_BODY_LIMIT = 1 << 10;
     private static final long MAX_BODY_LIMIT = 16 << 20;
 
@@ -45,7 +47,12 @@ public record ApiSettings(String host, int port, int maxBodyBytes, int maxReques
                     "muster.api.max-body must be between 1 KiB and 16 MiB, was " + maxBodyBytes + " bytes");
         }
         return new ApiSettings(
-                api.getString("host"), port, (int) maxBodyBytes, readPositive(api, "max-requests"), Server.read(api));
+                api.getString("host"),
+                port,
+                (int) maxBodyBytes,
+                readPositive(api, "max-requests"),
+                Server.read(api),
+                SocketPolicy.read(config));
     }
 
     private static int readPositive(Config api, String key) {

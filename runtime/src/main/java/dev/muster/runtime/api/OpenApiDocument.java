@@ -72,7 +72,7 @@ final class OpenApiDocument {
         for (Operation operation : definition.operations()) {
             RequestJson json = operation.json();
             String path = "/entities/" + escape(json.typeName()) + "/{id}/" + escape(json.name());
-            paths.putObject(path).set("post", describePost(operation));
+            paths.putObject(path).set("post", describePost(operation, definition.requiresKey(operation)));
             if (operation.isWatchable()) {
                 paths.putObject(path + "/watch").set("get", describeWatch(json));
             }
@@ -85,18 +85,23 @@ final class OpenApiDocument {
         return URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("%40", "@");
     }
 
-    private ObjectNode describePost(Operation operation) {
+    private ObjectNode describePost(Operation operation, boolean requiresKey) {
         RequestJson json = operation.json();
         ObjectNode post = startOperation(json, "", "Sends " + json.name() + " to one " + json.typeName());
         Set<ProblemType> impossible = EnumSet.copyOf(KEY_PROBLEMS);
         if (operation.acceptsIdempotencyKey()) {
             impossible.clear();
-            addHeader(
-                    post,
-                    Idempotency.KEY_HEADER,
-                    OpenApiScalars.ofType("string").put("minLength", 1),
-                    "Makes a retry return the stored reply instead of running again. At most "
-                            + Idempotency.MAX_KEY_CHARS + " characters; percent-encode % and all but printable ASCII.");
+
+            addParameter(
+                            post,
+                            (requiresKey ? "Required-" : "") + Idempotency.KEY_HEADER,
+                            "header",
+                            OpenApiScalars.ofType("string").put("minLength", 1),
+                            "Makes a retry return the stored reply instead of running again. At most "
+                                    + Idempotency.MAX_KEY_CHARS
+                                    + " characters; percent-encode % and all but printable ASCII.")
+                    .put("name", Idempotency.KEY_HEADER)
+                    .put("required", requiresKey);
             // Given the format date-time, typescript-fetch sends the result of Date.toString, which is not RFC 3339.
             addHeader(
                     post,

@@ -91,8 +91,7 @@ public final class NodeConfig {
         roles.add(ReleaseRoles.protocolRole(protocolHash));
         roles.add(MessageRoles.limitRole(merged));
         roles.addAll(UpgradeGuard.ROLES);
-        roles.addAll(Crdts.roles(merged.getStringList(DURABLE_KEYS)));
-        roles.addAll(Crdts.expiryRoles(readTimesToLive(merged)));
+        roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));
         required.put(
                 "muster.persistence.sqlite.file",
@@ -277,6 +276,13 @@ public final class NodeConfig {
                 List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"),
                 engine + "require-mutual-authentication",
                 "on");
+    }
+
+    /** Returns the roles that advertise the durable and the expiring keys. */
+    public static List<String> replicationRoles(Config config) {
+        List<String> roles = new ArrayList<>(Crdts.roles(config.getStringList(DURABLE_KEYS)));
+        roles.addAll(Crdts.expiryRoles(readTimesToLive(config)));
+        return roles;
     }
 
     private static String formatMillis(Duration duration) {

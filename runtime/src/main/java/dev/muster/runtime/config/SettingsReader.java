@@ -3,10 +3,10 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
-import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
@@ -57,15 +57,21 @@ public final class SettingsReader {
     /** Creates a reader for the keys in the {@code reference.conf} files of all modules on the class path. */
     public static SettingsReader fromClassPath() {
         Config reference = ConfigFactory.defaultReference();
-        // defaultReference() overlays the system properties, where a list is just a string. Restore the defaults of
-        // lists, because only the default shows that a key takes a list.
-        if (ConfigFactory.systemProperties().hasPath(ROOT)) {
+        // defaultReference() has the raw text of system properties, and of the variables that a reference.conf names.
+        // Restore the defaults, because only they show how to parse that text.
+        Config properties = ConfigFactory.systemProperties();
+        if (properties.hasPath(ROOT)
+                || System.getenv().keySet().stream().anyMatch(name -> name.startsWith("MUSTER_"))) {
             Config defaults = ConfigFactory.defaultReferenceUnresolved()
-                    .withFallback(reference)
-                    .resolve();
+                    .withOnlyPath(ROOT)
+                    .withFallback(reference.withoutPath(ROOT))
+                    .resolve(ConfigResolveOptions.noSystem());
             for (var setting : flattenMusterSettings(defaults).entrySet()) {
-                if (setting.getValue().valueType() == ConfigValueType.LIST) {
-                    reference = reference.withValue(setting.getKey(), setting.getValue());
+                String key = setting.getKey();
+                if (System.getProperty(key) != null
+                        || System.getProperty(key + ".0") != null
+                        || System.getenv(toVariableName(key)) != null) {
+                    reference = reference.withValue(key, setting.getValue());
                 }
             }
         }

@@ -5,12 +5,12 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.runtime.memory.RequestBodies;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DateFormatter;
-import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -29,7 +29,6 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -40,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -65,7 +63,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings(
         "FutureReturnValueIgnored") // Nothing can be done if closing fails; writes are checked in whenWritten.
-final class Connection extends ChannelInboundHandlerAdapter {
+final class Connection extends ChannelInboundHandlerAdapter implements ResponseChannel, HttpServer.Client {
     private static final Logger LOG = OneLineLogger.of(HttpServer.class);
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -94,6 +92,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final @Nullable SslHandler tls;
     private final RequestDecoder decoder;
     private final ResponseEncoder encoder = new ResponseEncoder();
+
+    private final ChannelFutureListener onClosed = closed -> stop();
 
     private State state = State.IDLE;
 
@@ -133,27 +133,25 @@ final class Connection extends ChannelInboundHandlerAdapter {
             channel.pipeline().addLast(tls);
         }
         channel.pipeline().addLast(decoder, encoder, this);
-        channel.closeFuture().addListener(closed -> {
-            state = State.CLOSING;
-            if (timer != null) {
-                timer.cancel(false);
-            }
-            endRequest();
-        });
+        channel.closeFuture().addListener(onClosed);
         enter(State.IDLE);
+    }
+
+    private void stop() {
+        state = State.CLOSING;
+        if (timer != null) {
+            timer.cancel(false);
+        }
+        endRequest();
     }
 
     State state() {
         return state;
     }
 
-    /** Runs a task on the event loop, unless the server has stopped. May be called from any thread. */
-    void execute(Runnable task) {
-        try {
-            channel.eventLoop().execute(() -> runGuarded(task));
-        } catch (RejectedExecutionException stopped) {
-            LOG.debug("Dropped an HTTP response, because its server has stopped");
-        }
+    @Override
+    public void execute(Runnable task) {
+        HttpServer.execute(channel, () -> runGuarded(task));
     }
 
     private void runGuarded(Runnable task) {
@@ -166,6 +164,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     /** Called when the first byte of a request has arrived. */
     void beginRequest() {
+        server.onRequest();
         isHead = false;
         isInputHidden = channel.isInputShutdown();
         enter(State.READING);
@@ -246,11 +245,57 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void serve(RequestHead request, byte[] content) {
+        HttpService service = server.service();
+        boolean isUpgrade = SocketHandshake.isUpgrade(request, service.socketPath());
+        Map<String, String> siteHeaders =
+                isUpgrade || SocketHandshake.asksForOffer(request) ? server.admitToSocket(request) : null;
+        if (isUpgrade) {
+            if (siteHeaders == null || isOverLimit) {
+                throw Refusal.noSocket();
+            }
+            upgrade(request);
+            return;
+        }
         releaseInput(); // The service charges for what it keeps.
-        ConnectionResponder created = new ConnectionResponder(this, server);
+        ConnectionResponder created = new ConnectionResponder(this, server, /* isOnSocket= */ false);
         responder = created;
         enter(State.HANDLING);
-        server.service().serve(request, content, created);
+        if (siteHeaders == null) {
+            service.serve(request, content, created);
+        } else {
+            created.send(SocketHandshake.offer(request, service.socketPath(), siteHeaders));
+        }
+    }
+
+    /** Hands the channel over, so that nothing of this object stays in memory. */
+    private void upgrade(RequestHead request) {
+        HttpResponse switching =
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.SWITCHING_PROTOCOLS);
+        switching
+                .headers()
+                .set(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET)
+                .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE)
+                .set(HttpHeaderNames.SEC_WEBSOCKET_ACCEPT, SocketHandshake.accept(request));
+        channel.writeAndFlush(switching);
+        RequestBodies.Charge keptHead = headCharge;
+        if (keptHead != null) {
+            channel.closeFuture().addListener(closed -> keptHead.close());
+        }
+        headCharge = null;
+        channel.closeFuture().removeListener(onClosed);
+        stop();
+        limitSendBuffer();
+        SocketConnection socket = new SocketConnection(server, channel, request);
+        socket.start();
+        server.replace(channel, socket);
+        channel.pipeline().remove(this).remove(encoder).remove(decoder);
+    }
+
+    /** The kernel would buffer megabytes, and report room so rarely that a slow reader would seem to have stalled. */
+    private void limitSendBuffer() {
+        if (channel.isOpen()) {
+            channel.config().setSendBufferSize(SLICE_BYTES);
+        }
     }
 
     void refuse(Refusal refusal) {
@@ -261,7 +306,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         respond(response, () -> {});
     }
 
-    void respond(Response response, Runnable onProgress) {
+    @Override
+    public void respond(Response response, Runnable onProgress) {
         HttpResponse message = createHead(response.status(), response.headers());
         boolean mayDescribeStream = isHead && response.body().length == 0;
         if (response.allowsBody() && !mayDescribeStream) {
@@ -297,8 +343,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Writes a part of the body, and runs {@code onWritten} when the socket has taken it. */
-    void writeChunk(byte[] bytes, int offset, int length, Runnable onWritten) {
+    @Override
+    public void writeChunk(byte[] bytes, int offset, int length, Runnable onWritten) {
         whenWritten(
                 channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, offset, length))),
                 onWritten);
@@ -306,7 +352,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void writeLast(LastHttpContent content) {
         whenWritten(channel.writeAndFlush(content), () -> {
-            if (isLastRequest || !server.keepsAlive()) {
+            server.onRequest(); // Its client may send the next one at once.
+            if (isLastRequest || server.isDraining()) {
                 closeGracefully();
             } else {
                 enter(State.IDLE);
@@ -330,9 +377,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** A stream is the last response, so that a load balancer can choose another node when its client reconnects. */
-    void startStream(Map<String, String> headers, Runnable onWritten) {
+    @Override
+    public void startStream(Map<String, String> headers, Runnable onWritten) {
         isLastRequest = true;
         isInputHidden = channel.isInputShutdown();
+        limitSendBuffer();
         enter(State.STREAMING);
         resumeReading();
         HttpResponse message = createHead(HttpResponseStatus.OK.code(), headers);
@@ -340,12 +389,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
         whenWritten(channel.writeAndFlush(message), onWritten);
     }
 
-    void endStream() {
+    @Override
+    public void endStream() {
         enter(State.WRITING);
         writeLast(LastHttpContent.EMPTY_LAST_CONTENT);
     }
 
-    void closeIfIdle() {
+    @Override
+    public void closeIfIdle() {
         if (state == State.IDLE) {
             channel.close();
         }
@@ -364,8 +415,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** May be called from any thread. */
-    boolean isInputHidden() {
+    @Override
+    public boolean isInputHidden() {
         return isInputHidden;
     }
 
@@ -447,24 +498,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void abort(Throwable failure) {
-        if (failure instanceof IOException || failure instanceof DecoderException) {
-            // The message of a TLS failure may contain the bytes of a request.
-            disconnect(Objects.requireNonNullElse(failure.getCause(), failure)
-                    .getClass()
-                    .getSimpleName());
-        } else {
-            LOG.warn("Failed to serve an HTTP connection from [{}]", channel.remoteAddress(), failure);
-            disconnect("internal error");
-        }
+        disconnect(HttpServer.describeFailure(channel, failure));
     }
 
-    void disconnect(String reason) {
-        LOG.debug("Disconnecting the HTTP client [{}]: {}", channel.remoteAddress(), reason);
-        // Bypasses TLS, which would first wait for the unsent bytes.
-        ChannelHandlerContext first = channel.pipeline().firstContext();
-        if (first != null) {
-            first.close();
-        }
+    @Override
+    public void disconnect(String reason) {
+        HttpServer.disconnect(channel, reason);
     }
 
     private void closeGracefully() {

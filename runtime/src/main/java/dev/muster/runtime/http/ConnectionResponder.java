@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes the response to one request from any thread to the event loop of its connection. */
 final class ConnectionResponder implements Responder {
-    private final Connection connection;
+    private final ResponseChannel connection;
+    private final boolean isOnSocket;
     private final HttpServer server;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final AtomicBoolean hasResponded = new AtomicBoolean();
 
-    ConnectionResponder(Connection connection, HttpServer server) {
+    ConnectionResponder(ResponseChannel connection, HttpServer server, boolean isOnSocket) {
+        this.isOnSocket = isOnSocket;
         this.connection = connection;
         this.server = server;
     }
@@ -70,6 +72,11 @@ final class ConnectionResponder implements Responder {
     }
 
     @Override
+    public boolean isOnSocket() {
+        return isOnSocket;
+    }
+
+    @Override
     public CompletableFuture<Void> ended() {
         return ended;
     }
@@ -100,6 +107,11 @@ final class ConnectionResponder implements Responder {
         @Override
         public boolean isReady() {
             return isReady;
+        }
+
+        @Override
+        public boolean needsKeepAlive() {
+            return !isOnSocket;
         }
 
         @Override

@@ -31,4 +31,9 @@ public interface EventSink {
     }
 
     void end(Ending ending);
+
+    /** Returns whether an idle stream has to send comments, because its connection has no heartbeats. */
+    default boolean needsKeepAlive() {
+        return true;
+    }
 }

@@ -1,28 +1,35 @@
 package dev.muster.runtime.http;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.memory.HttpMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.codec.DecoderException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * An HTTP/1.1 server with keep-alive and optional TLS. A few event loops serve all connections, so neither a slow
@@ -30,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty's methods return futures for chaining.
 public final class HttpServer implements AutoCloseable {
+    private static final Logger LOG = OneLineLogger.of(HttpServer.class);
+
     private static final int MAX_EVENT_LOOPS = 8;
 
     /** How many connections beyond the limit stay open for one short request, which is normally refused. */
@@ -37,18 +46,33 @@ public final class HttpServer implements AutoCloseable {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
+    /** A stopping server closes idle connections only after this long without a request, which might be crossing. */
+    private static final Duration QUIET_PERIOD = Duration.ofMillis(300);
+
     private final ServerSettings settings;
     private final HttpService service;
     private final HttpMemory memory;
     private final @Nullable Supplier<SSLEngine> tls;
     private final Quota admitted = new Quota();
     private final Quota excess = new Quota();
-    private final Map<Channel, Connection> connections = new ConcurrentHashMap<>();
+    private final Map<Channel, Client> connections = new ConcurrentHashMap<>();
 
     private volatile boolean keepsAlive = true;
     private volatile boolean isDraining;
     private volatile @Nullable EventLoopGroup eventLoops;
     private volatile @Nullable Channel listener;
+    private volatile long lastRequestNanos = System.nanoTime() - QUIET_PERIOD.toNanos();
+    private final AtomicBoolean hasLoggedProxy = new AtomicBoolean();
+
+    /** An HTTP connection or a WebSocket. */
+    interface Client {
+        /** Runs a task on its event loop, where the other methods must run. */
+        void execute(Runnable task);
+
+        default void onKeepAliveEnded() {}
+
+        void closeIfIdle();
+    }
 
     /**
      * Creates a server that does not listen yet.
@@ -109,9 +133,62 @@ public final class HttpServer implements AutoCloseable {
         });
         Connection connection = new Connection(this, channel, isOverLimit, tls == null ? null : tls.get());
         connections.put(channel, connection);
+        onRequest();
         connection.start();
         if (isDraining) {
             connection.closeIfIdle();
+        }
+    }
+
+    void replace(Channel channel, Client successor) {
+        connections.replace(channel, successor);
+    }
+
+    void onRequest() {
+        long nowNanos = System.nanoTime();
+        if (nowNanos - lastRequestNanos > QUIET_PERIOD.toNanos() / 16) { // Spares the other event loops' caches.
+            lastRequestNanos = nowNanos;
+        }
+    }
+
+    /** Returns the CORS headers for a client that may open a WebSocket now, and otherwise null. */
+    @Nullable
+    Map<String, String> admitToSocket(RequestHead request) {
+        if (settings.sockets().allows(request)) {
+            return keepsAlive ? service.admitToSocket(request) : null;
+        } else if (settings.sockets() == SocketPolicy.DIRECT && !hasLoggedProxy.getAndSet(true)) {
+            LOG.info("Pages behind a proxy use one connection for each stream. If the proxy does not protect single"
+                    + " paths, set muster.web-sockets = on to give each page one WebSocket");
+        }
+        return null;
+    }
+
+    static void execute(Channel channel, Runnable task) {
+        try {
+            channel.eventLoop().execute(task);
+        } catch (RejectedExecutionException stopped) {
+            LOG.debug("Dropped an HTTP response, because its server has stopped");
+        }
+    }
+
+    /** Returns the reason for a disconnect, and logs the failure unless the client has caused it. */
+    static String describeFailure(Channel channel, Throwable failure) {
+        if (failure instanceof IOException || failure instanceof DecoderException) {
+            // The message of a TLS failure may contain the bytes of a request.
+            return Objects.requireNonNullElse(failure.getCause(), failure)
+                    .getClass()
+                    .getSimpleName();
+        }
+        LOG.warn("Failed to serve an HTTP connection from [{}]", channel.remoteAddress(), failure);
+        return "internal error";
+    }
+
+    static void disconnect(Channel channel, String reason) {
+        LOG.debug("Disconnecting the HTTP client [{}]: {}", channel.remoteAddress(), reason);
+        // Bypasses TLS, which would first wait for the unsent bytes.
+        ChannelHandlerContext first = channel.pipeline().firstContext();
+        if (first != null) {
+            first.close();
         }
     }
 
@@ -127,23 +204,39 @@ public final class HttpServer implements AutoCloseable {
         return memory;
     }
 
+    boolean isDraining() {
+        return isDraining;
+    }
+
     boolean keepsAlive() {
         return keepsAlive;
     }
 
     /** From now on, closes each connection after its next response, so that its client moves to another node. */
     public void endKeepAlive() {
-        keepsAlive = false;
+        if (keepsAlive) {
+            keepsAlive = false;
+            connections.values().forEach(connection -> connection.execute(connection::onKeepAliveEnded));
+        }
     }
 
-    /** Stops listening and closes idle connections. The others close after their response. */
-    public void beginDrain() {
-        endKeepAlive();
-        isDraining = true;
+    /**
+     * Stops listening, and goes on serving the open connections until their clients have moved, for at most two seconds.
+     * Then closes those that are idle. The others close after their response.
+     */
+    public void beginDrain() throws InterruptedException {
         Channel bound = listener;
-        if (bound != null) {
+        if (bound != null) { // This comes first, because it resets the connections that have not been accepted.
             bound.close().awaitUninterruptibly(FLUSH_TIMEOUT.toMillis());
         }
+        endKeepAlive();
+        long startNanos = System.nanoTime();
+        while (!connections.isEmpty()
+                && System.nanoTime() - lastRequestNanos < QUIET_PERIOD.toNanos()
+                && System.nanoTime() - startNanos < FLUSH_TIMEOUT.toNanos()) {
+            Thread.sleep(QUIET_PERIOD.toMillis() / 10);
+        }
+        isDraining = true;
         connections.values().forEach(connection -> connection.execute(connection::closeIfIdle));
     }
 

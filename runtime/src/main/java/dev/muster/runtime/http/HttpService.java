@@ -1,6 +1,7 @@
 package dev.muster.runtime.http;
 
 import dev.muster.runtime.memory.RequestBodies;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What an {@link HttpServer} serves. Its methods run on an event loop, so they must not block or call user code. */
@@ -19,4 +20,11 @@ public interface HttpService {
 
     /** Returns the response for a refusal; {@code head} is null if it has not arrived or cannot be trusted. */
     Response refuse(Refusal refusal, @Nullable RequestHead head);
+
+    /** Returns the path at which a page opens its WebSocket. */
+    String socketPath();
+
+    /** Returns the CORS headers for a client that may use a WebSocket, or null if its host or origin is refused. */
+    @Nullable
+    Map<String, String> admitToSocket(RequestHead head);
 }

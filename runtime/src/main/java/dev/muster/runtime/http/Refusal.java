@@ -10,7 +10,8 @@ public final class Refusal extends RuntimeException {
         BODY_TOO_LARGE,
         TOO_SLOW,
         NO_MEMORY,
-        TOO_MANY_CONNECTIONS
+        TOO_MANY_CONNECTIONS,
+        NO_SOCKET
     }
 
     private final Reason reason;
@@ -30,6 +31,11 @@ public final class Refusal extends RuntimeException {
 
     public static Refusal tooManyConnections() {
         return new Refusal(Reason.TOO_MANY_CONNECTIONS, "This node has reached its limit of connections.");
+    }
+
+    static Refusal noSocket() {
+        return new Refusal(
+                Reason.NO_SOCKET, "This node offers no WebSocket to this origin or proxy; see muster.web-sockets.");
     }
 
     static Refusal malformed(String detail) {

@@ -27,4 +27,9 @@ public interface Responder {
      * on an event loop.
      */
     CompletableFuture<Void> ended();
+
+    /** Returns whether the request has come through a WebSocket, which notices a silent client by itself. */
+    default boolean isOnSocket() {
+        return false;
+    }
 }

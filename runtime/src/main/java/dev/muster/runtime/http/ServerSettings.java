@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
  * @param responseTimeout how long a client may take to read a response
  * @param idleTimeout how long a connection stays open between requests
  * @param acceptsBareLineFeeds whether a line of the head may end without a carriage return, as in shell scripts
+ * @param pingInterval how often a WebSocket is pinged, and how long its client has to answer
  */
 public record ServerSettings(
         LongSupplier maxConnections,
@@ -19,4 +20,8 @@ public record ServerSettings(
         Duration requestTimeout,
         Duration responseTimeout,
         Duration idleTimeout,
-        boolean acceptsBareLineFeeds) {}
+        boolean acceptsBareLineFeeds,
+        SocketPolicy sockets,
+        Duration pingInterval) {
+    public static final Duration PING_INTERVAL = Duration.ofSeconds(10);
+}

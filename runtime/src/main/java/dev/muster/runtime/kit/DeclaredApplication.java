@@ -17,6 +17,7 @@ import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,6 +39,8 @@ public final class DeclaredApplication implements SimulatedApplication {
     /** Null until a node of this release has started. */
     private @Nullable SimulatedViews views;
 
+    private @Nullable SimulatedCluster cluster;
+
     /**
      * Reads the application's settings.
      *
@@ -50,12 +53,16 @@ public final class DeclaredApplication implements SimulatedApplication {
                             + " is registered with calls(...), but the kit simulates the whole cluster from one builder, so no node would host it; register it with entity(...)");
         }
         this.declarations = declarations;
-        this.declaredTypes = RateLimitSetup.withLimiter(declarations.entityTypes());
+        this.declaredTypes = new ArrayList<>(RateLimitSetup.withLimiter(declarations.entityTypes()));
+        declaredTypes.addAll(declarations.schedules().entityTypes());
         this.queriesByType = ApiDefinition.findQueries(declarations.apis());
         this.consumers = new SimulatedConsumers(declarations.consumers());
         try {
             this.config = KitSettings.read(declarations.settings());
             StoreChecks.validateConfig(config, declarations.entityTypes());
+            if (!declarations.schedules().isEmpty()) {
+                declarations.schedules().configure(config, declaredTypes, ProtocolTable.of(declaredTypes));
+            }
             this.viewTables = declarations.views().definitions().isEmpty()
                     ? Map.of()
                     : declarations
@@ -104,6 +111,7 @@ public final class DeclaredApplication implements SimulatedApplication {
 
     @Override
     public void onNodeRemoved(SimulatedNode node) {
+        SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeRemoved(node));
         SimulatedViews.of(node.cluster()).onNodeRemoved(node);
         coordinationByNode
                 .values()
@@ -113,9 +121,17 @@ public final class DeclaredApplication implements SimulatedApplication {
     @Override
     public void onNodeStarted(SimulatedNode node) {
         CurrentSimulation.set(node.cluster());
+        cluster = node.cluster();
         consumers.onNodeStarted(node);
         views = SimulatedViews.of(node.cluster());
         views.onNodeStarted(node, viewTables);
+        SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStarted(node));
+        declarations.schedules().start(node);
+    }
+
+    @Override
+    public void onNodeStopped(SimulatedNode node) {
+        SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStopped(node));
     }
 
     @Override
@@ -123,6 +139,9 @@ public final class DeclaredApplication implements SimulatedApplication {
         List<String> work = new ArrayList<>(consumers.describeUnfinishedWork());
         if (views != null) {
             work.addAll(views.describeUnfinishedWork());
+        }
+        if (cluster != null) {
+            SimulatedReplication.ifUsed(cluster).ifPresent(data -> work.addAll(data.describeUnfinishedWork()));
         }
         return work;
     }

@@ -29,6 +29,7 @@ public final class PekkoLog extends Slf4jLogger {
         String line = LogSanitizer.sanitize(text);
         String source = event.logClass().getName();
         boolean isRoutine = (event instanceof Logging.Info && RoutineLogFilter.isRoutineInfo(source, line))
+                || (event instanceof Logging.Error && RoutineLogFilter.isRoutineError(source, line))
                 || (event instanceof Logging.Warning && RoutineLogFilter.isRoutineWarning(source, line));
         if (isRoutine) {
             return new Logging.Debug2(event.logSource(), event.logClass(), line, event.mdc());

@@ -26,14 +26,17 @@ public final class RoutineLogFilter {
     private static final Pattern APPLICATION_DEAD_LETTER =
             Pattern.compile("Message \\[(?!org\\.apache\\.pekko\\.|dev\\.muster\\.).*", Pattern.DOTALL);
 
+    /** Pekko logs this as a warning at first, and then as an error for every further attempt and entity type. */
+    private static final Pattern COORDINATOR_RETRY = Pattern.compile(
+            ".*: The ShardCoordinator was unable to (get an initial|update a distributed) state within .*");
+
     private static final List<Pattern> ROUTINE_WARNINGS = List.of(
             // The shard coordinator is starting, moving or storing allocations. Muster itself reports a wait that takes
             // too long.
             Pattern.compile(".*: No coordinator found to register\\..*"),
             Pattern.compile(".*: Trying to register to coordinator at .*"),
             Pattern.compile(".*: Requested shard homes .*"),
-            Pattern.compile(
-                    ".*: The ShardCoordinator was unable to (get an initial|update a distributed) state within .*"),
+            COORDINATOR_RETRY,
             // The dropped messages are owner lookups, which are retried. An application's own messages appear as dead
             // letters.
             Pattern.compile(".*: Dropping \\[\\d+] buffered messages to shard .* during hand off .*"),
@@ -60,5 +63,11 @@ public final class RoutineLogFilter {
         return PEKKO_PACKAGES.stream().anyMatch(loggerName::startsWith)
                 && ROUTINE_WARNINGS.stream()
                         .anyMatch(pattern -> pattern.matcher(text).matches());
+    }
+
+    /** Returns whether an ERROR message from the given logger only reports a retry. */
+    public static boolean isRoutineError(String loggerName, String text) {
+        return isRoutineWarning(loggerName, text)
+                && COORDINATOR_RETRY.matcher(text).matches();
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
+import dev.muster.runtime.schedule.Schedules;
 import dev.muster.runtime.view.ViewDeclarations;
 import dev.muster.runtime.web.Routes;
 import dev.muster.sharding.EntityType;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes adds the application's HTTP routes
  * @param apis declare the HTTP API, in order; empty if the node has none
  * @param views the views, and where their rows are kept
+ * @param schedules the singletons and the cron schedules
  */
 public record NodeDeclarations(
         Map<String, Object> settings,
@@ -41,7 +43,8 @@ public record NodeDeclarations(
         boolean hasCoordination,
         BiConsumer<Node, Routes> routes,
         List<Consumer<Api>> apis,
-        ViewDeclarations views) {
+        ViewDeclarations views,
+        Schedules schedules) {
 
     public NodeDeclarations {
         // Map.copyOf would lose the order and reject null values.

@@ -10,6 +10,7 @@ import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
+import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.join.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.web.EventStream;
@@ -37,6 +38,7 @@ public final class NodePages {
     private final Supplier<List<Metric>> metrics;
     private final WebToken token;
     private final int maxStreams;
+    private final SocketPolicy sockets;
     private volatile @Nullable Routes routes;
     private volatile @Nullable WebServer server;
 
@@ -60,6 +62,7 @@ public final class NodePages {
             if (maxStreams < 1) {
                 throw new IllegalArgumentException("muster.web-max-streams must be positive, was " + maxStreams);
             }
+            this.sockets = SocketPolicy.read(config);
             this.token = WebToken.fromFile(config.getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
@@ -78,10 +81,11 @@ public final class NodePages {
                 settings.port(),
                 settings.names(),
                 getOrCreateRoutes(),
+                sockets,
                 tls == null ? null : tls::createEngine);
         server = started;
         hooks.closeLast().accept(started);
-        hooks.closeFirst().accept(started::drain);
+        hooks.closeFirst().accept(() -> NodeRoutes.drain(started));
     }
 
     public URI address() {

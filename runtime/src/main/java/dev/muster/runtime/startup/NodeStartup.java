@@ -13,6 +13,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.provider.ServedStore;
@@ -36,6 +37,7 @@ import dev.muster.runtime.join.JoinDeadline;
 import dev.muster.runtime.join.SharedJournalVerifier;
 import dev.muster.runtime.node.MusterVersion;
 import dev.muster.runtime.node.NodeComponents;
+import dev.muster.runtime.node.NodeData;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.node.NodePages;
@@ -98,6 +100,7 @@ public final class NodeStartup {
     private static final Logger LOG = OneLineLogger.of(NodeStartup.class);
     private static final Duration CONTRACT_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(500);
 
     /**
      * After this time the node hosts entities anyway, because the members with the missing data may never answer.
@@ -128,6 +131,7 @@ public final class NodeStartup {
                             new Consumers(declarations.consumers()),
                             new CoordinationFeature(declarations.hasCoordination()),
                             new ViewFeature(declarations.views()),
+                            declarations.schedules(),
                             new ApiFeature(declarations.apis(), () -> Objects.requireNonNull(node.get()))),
                     node);
         }
@@ -257,6 +261,7 @@ public final class NodeStartup {
         Membership membership = Membership.start(system);
         CompletionStage<Void> unused = store.summarize().thenAccept(journal -> logStart(plan, membership, journal));
         Crdts crdts = startReplication(plan, system, membership, lease, joiner);
+        NodeData.of(system).set(crdts);
         HostingGate.of(system).closeUntil(mayHost);
 
         NodeSettings.Hosting hosting = settings.hosting();
@@ -358,6 +363,30 @@ public final class NodeStartup {
             components.erasures().start();
         }
         ApplicationStart.of(components.services().system()).onNodeStarted();
+        logWhenReady();
+    }
+
+    /** Ends the startup log. A node is ready only after its start if it has a view to build, for example. */
+    private void logWhenReady() {
+        NodeServices services = components.services();
+        if (services.readiness().faults().isEmpty()) {
+            OneLineLogger.of(Node.class)
+                    .info(
+                            "This node is ready: cluster address {}{}{}",
+                            services.self().node().address(),
+                            plan.settings().web().port() < 0
+                                    ? ""
+                                    : ", web " + components.pages().address(),
+                            components
+                                    .feature(ApiFeature.class)
+                                    .findAddress()
+                                    .map(api -> ", API " + api)
+                                    .orElse(""));
+        } else if (!components.shutdown().hasBegun()) {
+            NodeThreads.of(services.system())
+                    .delayedUnlessClosed(READINESS_POLL_INTERVAL)
+                    .execute(this::logWhenReady);
+        }
     }
 
     private void startWebServer() {

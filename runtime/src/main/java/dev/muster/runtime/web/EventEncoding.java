@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Update;
+import java.time.Duration;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -61,6 +62,9 @@ public final class EventEncoding {
     }
 
     private ServerSentEvent toEvent(Object element) {
+        if (element == PresenceSubscription.Renewal.DUE) {
+            return new ServerSentEvent(null, "renew", "{}", Duration.ZERO);
+        }
         if (!(element instanceof Update<?> update)) {
             return new ServerSentEvent(null, null, valueToJson.apply(element), null);
         }

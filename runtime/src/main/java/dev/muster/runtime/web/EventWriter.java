@@ -116,7 +116,7 @@ public final class EventWriter {
             }
         } else if (isWaiting
                 ? silentNanos >= owner.stallTimeoutNanos()
-                : (silentNanos >= keepAliveNanos || sink.mayBeGone())) {
+                : ((silentNanos >= keepAliveNanos && sink.needsKeepAlive()) || sink.mayBeGone())) {
             isKeepAliveDue = true;
             drain();
         }

@@ -82,8 +82,8 @@ record HostPolicy(HostName host, List<HostName> names) {
     String contentSecurityPolicy() {
         String bound = "http://" + host.toUriHost() + ":*";
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;
-        return "default-src 'self'; connect-src 'self' " + peers + "; frame-src 'self' " + peers + "; "
-                + COMMON_DIRECTIVES;
+        return "default-src 'self'; connect-src 'self' " + peers + " " + peers.replace("http:", "ws:")
+                + "; frame-src 'self' " + peers + "; " + COMMON_DIRECTIVES;
     }
 
     private static HostName parseHostHeader(String hostHeader) {

@@ -63,6 +63,8 @@ final class HttpCall {
                         403,
                         "this node rejects requests from pages of another site; if the site is "
                                 + "yours, add its name to muster.web-names"));
+            } else if (isPreflight() && !found.allowedMethods().isEmpty()) {
+                send(preflightResponse(found));
             } else if (found.route() == null) {
                 send(noRouteResponse(found));
             } else {
@@ -73,6 +75,19 @@ final class HttpCall {
             sendUnreadable(e);
         }
         return null;
+    }
+
+    private boolean isPreflight() {
+        return head.method().equals("OPTIONS") && head.header("Origin").isPresent();
+    }
+
+    private WebResponse preflightResponse(Routes.Match found) {
+        return WebResponse.noContent()
+                .with("Access-Control-Allow-Methods", String.join(", ", found.allowedMethods()))
+                .with(
+                        "Access-Control-Allow-Headers",
+                        head.header("Access-Control-Request-Headers").orElse("Content-Type"))
+                .with("Access-Control-Max-Age", "600");
     }
 
     /** Released versions of ctl recognize an unknown route by the start of the 404 text, so it must not change. */
@@ -168,7 +183,7 @@ final class HttpCall {
     Flow.@Nullable Publisher<ServerSentEvent> openEvents(StreamRoute stream) {
         WebRequest parsed = Objects.requireNonNull(request);
         try {
-            return responder.ended().isDone() ? null : stream.source().open(parsed);
+            return responder.ended().isDone() ? null : stream.source().open(parsed, responder.isOnSocket());
         } catch (Throwable thrown) {
             sendFailure(thrown, parsed);
             return null;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
 import java.util.List;
@@ -23,9 +24,14 @@ public final class NodeRoutes {
      * @param tls creates the engine for each connection; null for plain HTTP
      */
     public static WebServer startServer(
-            String host, int port, List<String> names, Routes routes, @Nullable Supplier<SSLEngine> tls)
+            String host,
+            int port,
+            List<String> names,
+            Routes routes,
+            SocketPolicy sockets,
+            @Nullable Supplier<SSLEngine> tls)
             throws IOException {
-        return new WebServer(host, port, names, routes, WebServer.settingsFor(routes), tls);
+        return new WebServer(host, port, names, routes, WebServer.settingsFor(routes, sockets), tls);
     }
 
     /**
@@ -34,5 +40,10 @@ public final class NodeRoutes {
      */
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();
+    }
+
+    /** Begins a graceful stop that breaks no request. */
+    public static void drain(WebServer server) throws InterruptedException {
+        server.stopListeningAndDrain();
     }
 }

@@ -37,7 +37,7 @@ public final class Pages implements AutoCloseable {
 
     /** The headers that Muster itself reads, whether or not the exchange lists them. */
     private static final List<String> OWN_HEADERS =
-            List.of("Accept", "Authorization", "Host", "Origin", "Sec-Fetch-Site");
+            List.of("Accept", "Access-Control-Request-Headers", "Authorization", "Host", "Origin", "Sec-Fetch-Site");
 
     private final Routes routes;
     private final SiteHeaders site;

@@ -2,8 +2,14 @@ package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.threads.Platform;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Flow;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +25,14 @@ import org.slf4j.Logger;
 final class PresenceSubscription implements Flow.Subscription {
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
 
+    static final Duration MAX_AGE = Duration.ofSeconds(60);
+
+    /** The sessions of streams that have just ended for a renewal. A client that returns to this node continues one. */
+    private static final Map<Source, Presence.Session> LINGERING = new ConcurrentHashMap<>();
+
+    private final Source source;
     private final Presence topic;
-    private final String key;
-    private final Map<String, String> metadata;
+    private final CompletableFuture<Boolean> lifetime = new CompletableFuture<>();
     private final Flow.Subscriber<? super Object> subscriber;
     private final Runnable roomListener = this::signal;
     private final AtomicLong demand = new AtomicLong();
@@ -36,15 +47,35 @@ final class PresenceSubscription implements Flow.Subscription {
     /** Only identifies the last list, so that a stalled client does not keep an old one in memory. */
     private long sentVersion;
 
-    PresenceSubscription(
-            Presence topic, String key, Map<String, String> metadata, Flow.Subscriber<? super Object> subscriber) {
-        this.topic = topic;
-        this.key = key;
-        this.metadata = metadata;
+    /** The last element of a stream that has reached its maximum age. */
+    enum Renewal {
+        DUE
+    }
+
+    /** Joins a room for each subscriber. Without a maximum age, a stream lasts until it is canceled. */
+    record Source(
+            Presence topic,
+            String key,
+            Map<String, String> metadata,
+            @Nullable Duration maxAge) implements Flow.Publisher<Object> {
+        @Override
+        public void subscribe(Flow.Subscriber<? super Object> subscriber) {
+            new PresenceSubscription(this, subscriber).start();
+        }
+    }
+
+    private PresenceSubscription(Source source, Flow.Subscriber<? super Object> subscriber) {
+        this.source = source;
+        this.topic = source.topic();
         this.subscriber = subscriber;
     }
 
-    void start() {
+    private void start() {
+        Duration maxAge = source.maxAge();
+        if (maxAge != null) { // The random part spreads the renewals of clients that have connected together.
+            Duration age = maxAge.minusNanos(ThreadLocalRandom.current().nextLong(maxAge.toNanos() / 4));
+            Object unused = Platform.Real.INSTANCE.orTimeout(lifetime, age).whenComplete((ended, expired) -> signal());
+        }
         subscriber.onSubscribe(this);
         drain();
     }
@@ -85,13 +116,22 @@ final class PresenceSubscription implements Flow.Subscription {
 
     private void advance() {
         if (session == null) {
-            session = topic.join(key, metadata);
+            Presence.Session continued = LINGERING.remove(source);
+            session = continued == null ? topic.join(source.key(), source.metadata()) : continued;
         }
         if (room == null) {
             room = PresenceRoom.addListener(topic, roomListener);
         }
         if (!session.renew()) { // The node has stopped. The browser reconnects when the stream ends.
             isEnded = true;
+            subscriber.onComplete();
+            return;
+        }
+        if (lifetime.isCompletedExceptionally()) {
+            linger(session);
+            session = null;
+            isEnded = true;
+            subscriber.onNext(Renewal.DUE);
             subscriber.onComplete();
             return;
         }
@@ -105,7 +145,20 @@ final class PresenceSubscription implements Flow.Subscription {
         }
     }
 
+    private void linger(Presence.Session ended) {
+        boolean isOffered = LINGERING.putIfAbsent(source, ended) == null;
+        Duration grace = Objects.requireNonNull(source.maxAge()).dividedBy(12);
+        Object unused = Platform.Real.INSTANCE
+                .orTimeout(new CompletableFuture<>(), grace)
+                .whenComplete((never, expired) -> {
+                    if (!isOffered || LINGERING.remove(source, ended)) {
+                        runLogged(ended::close);
+                    }
+                });
+    }
+
     private void leave() {
+        lifetime.complete(true);
         PresenceRoom enteredRoom = room;
         Presence.Session openSession = session;
         room = null;

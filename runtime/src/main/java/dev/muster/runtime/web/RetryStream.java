@@ -24,7 +24,10 @@ public final class RetryStream {
         return (status == 408 || status == 429 || status >= 500)
                 && method.equals("GET")
                 && accept != null
-                && accept.strip().toLowerCase(Locale.ROOT).equals(MEDIA_TYPE);
+                && accept.strip()
+                        .toLowerCase(Locale.ROOT)
+                        .replace("; muster-socket=1", "")
+                        .equals(MEDIA_TYPE);
     }
 
     /** Returns the body, with a random time to wait. */

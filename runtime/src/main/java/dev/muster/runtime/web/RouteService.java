@@ -10,6 +10,7 @@ import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,6 +64,18 @@ final class RouteService implements HttpService {
         return route == null ? routes.memory().bodies() : routes.bodiesOf(route);
     }
 
+    @Override
+    public String socketPath() {
+        return "/muster/socket";
+    }
+
+    @Override
+    public @Nullable Map<String, String> admitToSocket(RequestHead head) {
+        return policy.allowsHost(head.header("Host").orElse(null)) && site.isFromAllowedOrigin(head)
+                ? site.finish(WebResponse.noContent(), head).headers()
+                : null;
+    }
+
     private Routes.@Nullable Route findRoute(RequestHead head) {
         try {
             return routes.match(head.method(), head.rawPath()).route();
@@ -78,6 +91,7 @@ final class RouteService implements HttpService {
             case MALFORMED -> WebResponse.problem(400, detail);
             case HEAD_TOO_LARGE -> WebResponse.problem(431, detail);
             case BODY_TOO_LARGE -> HttpCall.BODY_TOO_LARGE;
+            case NO_SOCKET -> WebResponse.problem(403, detail);
             case TOO_SLOW -> WebResponse.problem(408, detail);
             case NO_MEMORY -> HttpCall.NO_ROOM_FOR_BODY;
             case TOO_MANY_CONNECTIONS -> unavailable(detail);
@@ -87,6 +101,13 @@ final class RouteService implements HttpService {
 
     @Override
     public void serve(RequestHead head, byte[] body, Responder responder) {
+        if (responder.isOnSocket()) {
+            Routes.Route found = findRoute(head);
+            if (found == null || found.isForOperators()) { // A proxy may send it elsewhere, or block it.
+                responder.send(Response.USE_HTTP);
+                return;
+            }
+        }
         HttpCall call = new HttpCall(head, routes, site, responder);
         WebResponse rejection = checkHostHeader(head);
         if (rejection != null) {

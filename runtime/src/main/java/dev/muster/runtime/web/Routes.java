@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
@@ -17,6 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The routing table of a web server. A node passes one to the callback of {@code Node.Builder.web}:
@@ -33,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is not thread safe. Add all routes from one thread, before the server starts.
  */
 public final class Routes {
+    private static final Logger LOG = OneLineLogger.of(Routes.class);
+    private static final String POLICY_HEADER = "Content-Security-Policy";
+
     private final List<Route> routes;
     private final List<EventStream> streams;
     private final StreamLimit streamLimit;
@@ -41,6 +46,7 @@ public final class Routes {
     private final Map<String, Integer> rejectionStatuses;
     private final boolean needsToken;
     private final boolean isForOperators;
+    private final @Nullable String securityPolicy;
 
     /** Creates an empty table without a token, so that routes added through {@link #withToken} reject every request. */
     public Routes() {
@@ -52,7 +58,16 @@ public final class Routes {
     }
 
     Routes(WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses) {
-        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, rejectionStatuses, false, false);
+        this(
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new StreamLimit(),
+                token,
+                memory,
+                rejectionStatuses,
+                false,
+                false,
+                null);
     }
 
     private Routes(
@@ -63,7 +78,9 @@ public final class Routes {
             HttpMemory memory,
             Map<String, Integer> rejectionStatuses,
             boolean needsToken,
-            boolean isForOperators) {
+            boolean isForOperators,
+            @Nullable String securityPolicy) {
+        this.securityPolicy = securityPolicy;
         this.routes = routes;
         this.streams = streams;
         this.streamLimit = streamLimit;
@@ -80,11 +97,28 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(routes, streams, streamLimit, token, memory, rejectionStatuses, true, isForOperators);
+        return new Routes(
+                routes, streams, streamLimit, token, memory, rejectionStatuses, true, isForOperators, securityPolicy);
+    }
+
+    /**
+     * Returns a view of this table whose added routes send another content security policy. The default allows only
+     * files from the page's own origin, so it blocks inline scripts and styles. A response's own header takes
+     * precedence.
+     *
+     * @param policy such as {@code default-src 'self'; style-src 'self' 'unsafe-inline'}
+     * @throws IllegalArgumentException if the policy contains a control character such as a line break
+     */
+    public Routes withContentSecurityPolicy(String policy) {
+        String checked =
+                WebResponse.noContent().with(POLICY_HEADER, policy).headers().get(POLICY_HEADER);
+        return new Routes(
+                routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, isForOperators, checked);
     }
 
     Routes forOperators() {
-        return new Routes(routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, true);
+        return new Routes(
+                routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, true, securityPolicy);
     }
 
     HttpMemory memory() {
@@ -149,7 +183,8 @@ public final class Routes {
      */
     public Routes events(String path, EventsHandler handler) {
         StreamRoute.Source source =
-                request -> Objects.requireNonNull(handler.open(request), "the handler returned null")
+                (request, isOnSocket) -> Objects.requireNonNull(handler.open(request), "the handler returned null")
+                        .forTransport(isOnSocket)
                         .open(request.header("Last-Event-ID")
                                 .or(() -> request.query("lastEventId"))
                                 .orElse(null));
@@ -224,15 +259,39 @@ public final class Routes {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
-        routes.add(new Route(
+        Route added = new Route(
                 method,
                 List.of(path.split("/", -1)),
-                handler,
+                securityPolicy == null ? handler : sendingPolicy(handler, securityPolicy),
                 stream,
                 isQuick,
                 isForOperators,
-                needsToken ? token : null));
+                needsToken ? token : null);
+        if (!isForOperators) {
+            findShadow(added)
+                    .ifPresent(earlier -> LOG.warn(
+                            "The route [{} {}] can never be reached, because the earlier route [{}] matches all its paths",
+                            method,
+                            path,
+                            String.join("/", earlier.segments())));
+        }
+        routes.add(added);
         return this;
+    }
+
+    /** A parameter of the later route matches only a parameter, because no literal segment is in braces. */
+    private Optional<Route> findShadow(Route later) {
+        return routes.stream()
+                .filter(earlier -> earlier.method().equals(later.method())
+                        && earlier.matchSegments(later.segments()).isPresent())
+                .findFirst();
+    }
+
+    private static Handler sendingPolicy(Handler handler, String policy) {
+        return request -> {
+            WebResponse response = Objects.requireNonNull(handler.handle(request), "the handler returned null");
+            return response.headers().containsKey(POLICY_HEADER) ? response : response.with(POLICY_HEADER, policy);
+        };
     }
 
     /** Returns the streams that {@link #events(String, Supplier)} has added to this table. */

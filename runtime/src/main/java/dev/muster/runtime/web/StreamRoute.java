@@ -20,6 +20,6 @@ record StreamRoute(Source source, boolean isSnapshot, AtomicLong cutOff, Semapho
     /** Returns the events for one client. Both this method and the publisher may block. */
     @FunctionalInterface
     interface Source {
-        Flow.Publisher<ServerSentEvent> open(WebRequest request) throws Exception;
+        Flow.Publisher<ServerSentEvent> open(WebRequest request, boolean isOnSocket) throws Exception;
     }
 }

@@ -1,6 +1,9 @@
 package dev.muster.runtime.web;
 
 import dev.muster.runtime.http.Utf8;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.OnceRef;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +44,17 @@ public record WebRequest(
     /** Returns the first value of a header, or an empty value if the request does not have it. */
     public Optional<String> header(String name) {
         return Optional.ofNullable(headers.get(name));
+    }
+
+    /**
+     * Returns a reference through which a request takes effect once, even if the browser or a proxy repeats this HTTP
+     * request. It uses the header {@code Idempotency-Key}, which {@code call} of {@code muster-events.js} sends.
+     *
+     * @throws HttpProblem with status 400 if the request has no key
+     */
+    public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
+        return entity.once(header("Idempotency-Key")
+                .orElseThrow(() -> new HttpProblem(400, "this request requires an Idempotency-Key header")));
     }
 
     /** Omits the headers, because they may contain credentials. */

@@ -89,7 +89,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
      * replaces {@link #contentType}. The server sets {@code Content-Length} and {@code Date} itself.
      *
      * <p>HTTP headers cannot carry characters beyond Latin-1. A value that has one is sent as percent-encoded UTF-8,
-     * the form that {@code Location} and {@code filename*} expect.
+     * the form that {@code filename*} expects. In {@code Location} and {@code Content-Location}, all but ASCII is.
      *
      * @throws IllegalArgumentException if the name is not a valid header name or is {@code Transfer-Encoding}, or if
      *     the value contains a control character such as a line break
@@ -117,8 +117,10 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
         if (value.chars().anyMatch(next -> (next < ' ' && next != '\t') || next == 0x7F)) {
             throw new IllegalArgumentException("the header " + name + " must not contain control characters");
         }
-        boolean isLatin1 = value.chars().allMatch(next -> next <= 0xFF);
-        return isLatin1 ? value : Utf8.escapeNonAscii(value.getBytes(StandardCharsets.UTF_8));
+        boolean isUrl = name.equalsIgnoreCase("Location") || name.equalsIgnoreCase("Content-Location");
+        return !isUrl && value.chars().allMatch(next -> next <= 0xFF)
+                ? value
+                : Utf8.escapeNonAscii(value.getBytes(StandardCharsets.UTF_8));
     }
 
     private static String reasonPhrase(int status) {

@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.runtime.http.HttpServer;
 import dev.muster.runtime.http.ServerSettings;
+import dev.muster.runtime.http.SocketPolicy;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -73,10 +74,10 @@ public final class WebServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static WebServer start(String host, int port, List<String> names, Routes routes) throws IOException {
-        return new WebServer(host, port, names, routes, settingsFor(routes), null);
+        return new WebServer(host, port, names, routes, settingsFor(routes, SocketPolicy.DIRECT), null);
     }
 
-    static ServerSettings settingsFor(Routes routes) {
+    static ServerSettings settingsFor(Routes routes, SocketPolicy sockets) {
         return new ServerSettings(
                 () -> (long) routes.streamLimit().max() + MAX_OTHER_CONNECTIONS,
                 MAX_HEAD_BYTES,
@@ -84,7 +85,9 @@ public final class WebServer implements AutoCloseable {
                 REQUEST_TIMEOUT,
                 RESPONSE_TIMEOUT,
                 IDLE_TIMEOUT,
-                /* acceptsBareLineFeeds= */ true);
+                /* acceptsBareLineFeeds= */ true,
+                sockets,
+                ServerSettings.PING_INTERVAL);
     }
 
     /** Returns the server's base URI, with the port that was actually bound. */
@@ -112,5 +115,11 @@ public final class WebServer implements AutoCloseable {
         pages.close();
         server.close();
         service.close();
+    }
+
+    /** Like {@link #drain}, but refuses connections instead of requests. Proxies and clients then choose another node. */
+    void stopListeningAndDrain() throws InterruptedException {
+        server.beginDrain();
+        drain();
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.http.ServerSettings;
+import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.IOException;
@@ -323,7 +324,15 @@ class WebServerTest {
     private void restartWith(int maxConnections, Duration timeout) throws IOException {
         server.close();
         ServerSettings settings = new ServerSettings(
-                () -> maxConnections, 1024, WebServer.MAX_BODY_BYTES, timeout, timeout, PATIENCE, true);
+                () -> maxConnections,
+                1024,
+                WebServer.MAX_BODY_BYTES,
+                timeout,
+                timeout,
+                PATIENCE,
+                true,
+                SocketPolicy.DIRECT,
+                ServerSettings.PING_INTERVAL);
         server = new WebServer("127.0.0.1", 0, List.of(), routes, settings, null);
     }
 

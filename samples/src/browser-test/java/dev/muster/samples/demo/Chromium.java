@@ -65,6 +65,11 @@ final class Chromium implements BeforeAllCallback, AfterEachCallback, AfterAllCa
         BrowserContext context = browser.newContext(
                 new Browser.NewContextOptions().setViewportSize(1280, 860).setColorScheme(ColorScheme.LIGHT));
         context.setDefaultTimeout(PATIENCE_MILLIS);
+        return openTab(context, address);
+    }
+
+    /** A further page, which shares the cookies and the six connections of the others in its context. */
+    Page openTab(BrowserContext context, URI address) {
         Page page = context.newPage();
         page.onPageError(complaints::add);
         page.onConsoleMessage(message -> {

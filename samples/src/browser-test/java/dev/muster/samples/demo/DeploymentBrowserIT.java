@@ -5,14 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
-import dev.muster.harness.ChildJvm;
-import dev.muster.harness.JvmOutputReader;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +39,6 @@ class DeploymentBrowserIT {
     @RegisterExtension
     static final Chromium CHROMIUM = new Chromium();
 
-    private static Path directory;
     private static List<Server> servers = List.of();
     private static Nginx nginx;
 
@@ -53,9 +48,8 @@ class DeploymentBrowserIT {
     private final Map<String, Page> pages = new TreeMap<>();
 
     @BeforeAll
-    static void startProxy(@TempDir Path temporary) throws IOException {
-        directory = temporary;
-        servers = List.of(new Server(), new Server());
+    static void startProxy(@TempDir Path directory) throws IOException {
+        servers = Server.pair(LivePagesNode.class, directory);
         nginx = new Nginx(
                 directory,
                 servers.stream().map(server -> server.web).toList(),
@@ -128,7 +122,7 @@ class DeploymentBrowserIT {
                 .atMost(TIMEOUT)
                 .until(() -> nginx.requests().stream()
                         .skip(beforeStart)
-                        .anyMatch(new Nginx.Request(200, API_WATCH)::equals));
+                        .anyMatch(new Nginx.Request(204, API_WATCH)::equals));
         assertThat(held.isReady()).isFalse();
         startStoppedServers();
         addEvents();
@@ -159,7 +153,7 @@ class DeploymentBrowserIT {
 
         pages.get("ann").context().setOffline(false);
 
-        awaitResponseToEachStream(before, 200);
+        awaitResponseToEachStream(before, 204); // The offer of a socket.
         addEvents();
         assertPagesAreCorrect();
     }
@@ -172,11 +166,10 @@ class DeploymentBrowserIT {
         Object opened = page.evaluate("""
                 () => new Promise((resolve) => {
                   const paths = [];
-                  window.EventSource = class extends EventSource {
-                    constructor(url) { super(url); paths.push(url.pathname); }
-                  };
+                  const realFetch = fetch;
+                  window.fetch = (url, request) => (paths.push(url.pathname), realFetch(url, request));
                   dispatchEvent(new Event("online"));
-                  setTimeout(() => resolve(paths.join(" ")), 2000); // Longer than the first backoff.
+                  setTimeout(() => resolve([...new Set(paths)].join(" ")), 2000); // Longer than the first backoff.
                 })""");
 
         assertThat(opened).isEqualTo(API_WATCH + " /watch /feed");
@@ -235,55 +228,5 @@ class DeploymentBrowserIT {
             }
         }
         servers.forEach(Server::awaitReady);
-    }
-
-    /** The ports of a node, and the process that currently uses them. */
-    private static final class Server {
-        final int clusterPort = ShopCluster.findFreePort();
-        final URI web = URI.create("http://127.0.0.1:" + ShopCluster.findFreePort());
-        final URI api = URI.create("http://127.0.0.1:" + ShopCluster.findFreePort());
-        ChildJvm jvm;
-        private int starts;
-
-        Server() throws IOException {}
-
-        void start() throws IOException {
-            ProcessBuilder command = ChildJvm.processBuilder(
-                    ChildJvm.smallNodeFlags(),
-                    System.getProperty("java.class.path"),
-                    LivePagesNode.class.getName(),
-                    List.of(Integer.toString(web.getPort()), Integer.toString(api.getPort())));
-            Map<String, String> environment = command.environment();
-            environment.put("MUSTER_PORT", Integer.toString(clusterPort));
-            environment.put("MUSTER_DATA", directory.resolve("data").toString());
-            environment.put("MUSTER_INITIAL_NODES", "2");
-            environment.put(
-                    "MUSTER_SEEDS",
-                    servers.stream()
-                            .map(server -> "127.0.0.1:" + server.clusterPort)
-                            .collect(Collectors.joining(",")));
-            String name = "node-" + clusterPort + "-" + ++starts;
-            Path log = Files.createDirectories(Path.of("target", "deployment-logs"))
-                    .resolve(name + ".log");
-            jvm = ChildJvm.start(name, command, JvmOutputReader.loggedTo(log, line -> {}, () -> {}));
-            jvm.killOnParentDeath();
-        }
-
-        boolean isAlive() {
-            return jvm != null && jvm.process().isAlive();
-        }
-
-        boolean isReady() {
-            return HTTP.sendAsync(HttpRequest.newBuilder(web.resolve("/ready")).build(), BodyHandlers.discarding())
-                    .handle((response, failure) -> failure == null && response.statusCode() == 200)
-                    .join();
-        }
-
-        void awaitReady() {
-            await(jvm.name() + " is ready")
-                    .atMost(TIMEOUT)
-                    .failFast(() -> !isAlive())
-                    .until(this::isReady);
-        }
     }
 }

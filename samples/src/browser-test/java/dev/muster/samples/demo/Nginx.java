@@ -41,6 +41,8 @@ final class Nginx implements AutoCloseable {
                 listen 127.0.0.1:%d;
                 proxy_http_version 1.1;
                 proxy_set_header Host $http_host;
+                proxy_set_header Upgrade $http_upgrade;
+                proxy_set_header Connection upgrade;
                 location / { proxy_pass http://pages; }
                 location /entities/ { proxy_pass http://api; }
               }

@@ -16,7 +16,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -113,21 +112,31 @@ public final class TicketShop {
         routes.events(
                 "/live/orders",
                 request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
-        routes.post("/rush", request -> startRush(node));
+        routes.post(
+                "/rush",
+                request -> startRush(
+                        node,
+                        request.header("Idempotency-Key")
+                                .orElseGet(() -> UUID.randomUUID().toString())));
         routes.events(
                 "/concerts/{id}/seats",
                 request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
         routes.events(
                 "/orders/{id}/status",
                 request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
-        routes.post("/customers/{id}/deposit", request -> deposit(customer(node, request), request));
+        routes.post(
+                "/customers/{id}/deposit",
+                request -> askOnce(
+                        customer(node, request),
+                        new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents"))),
+                        request));
         routes.get("/customers/{id}", request -> askAndRespond(customer(node, request), new Customer.Show()));
         routes.get(
                 "/customers/{id}/account",
                 request -> WebResponse.json(Json.of(customer(node, request).await(new Customer.Show()))));
         routes.post(
                 "/orders/{id}/cancel",
-                request -> askAndRespond(order(node, request), Order.undo("you released the seats")));
+                request -> askOnce(order(node, request), Order.undo("you released the seats"), request));
         routes.post("/orders/{id}", request -> {
             TreeSet<String> seats = new TreeSet<>(
                     List.of(requiredQueryParameter(request, "seats").split(",")));
@@ -141,16 +150,17 @@ public final class TicketShop {
         });
         routes.get("/orders/{id}", request -> askAndRespond(order(node, request), Order.status()));
         routes.post("/orders/{id}/checkout", request -> {
-            WebResponse checkOutResponse = askAndRespond(order(node, request), new Order.CheckOut());
+            WebResponse checkOutResponse = askOnce(order(node, request), new Order.CheckOut(), request);
             return checkOutResponse.status() == 200 ? awaitEnd(order(node, request)) : checkOutResponse;
         });
     }
 
-    /** A browser may repeat a request when a connection breaks. With a key, the copy deposits nothing. */
-    private static WebResponse deposit(EntityRef<Customer> customer, WebRequest request) {
-        Customer.Deposit deposit = new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents")));
-        Optional<String> key = request.header("Idempotency-Key");
-        return respond(() -> key.isPresent() ? customer.once(key.get()).await(deposit) : customer.await(deposit));
+    /** A browser may repeat a request when a connection breaks. The page sends a key, so that the copy does nothing. */
+    private static <E extends Entity<E>> WebResponse askOnce(
+            EntityRef<E> entity, Request<E, ?> request, WebRequest http) {
+        return http.header("Idempotency-Key").isPresent()
+                ? respond(() -> http.once(entity).await(request))
+                : askAndRespond(entity, request);
     }
 
     /** In a rush, an order can wait for the payment provider for longer than a request should. */
@@ -173,9 +183,9 @@ public final class TicketShop {
     }
 
     /** Places and checks out more orders than the payment provider accepts at once, for a concert of their own. */
-    private static WebResponse startRush(Node node) {
-        String name = "rush-" + UUID.randomUUID().toString().substring(0, 8);
-        node.entity(Customer.class, name).await(new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS));
+    private static WebResponse startRush(Node node, String key) {
+        String name = "rush-" + Integer.toHexString(key.hashCode());
+        node.entity(Customer.class, name).once(key).await(new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS));
         for (int seat = 1; seat <= ORDERS_PER_RUSH; seat++) {
             EntityRef<Order> order = node.entity(Order.class, name + "-" + seat);
             order.tell(Order.start(new Order.Plan(name, name, new TreeSet<>(List.of("R" + seat)), PRICE_CENTS)));

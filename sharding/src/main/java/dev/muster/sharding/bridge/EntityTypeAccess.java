@@ -1,10 +1,13 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowOrigin;
@@ -30,6 +33,11 @@ public abstract class EntityTypeAccess {
     public abstract TypeProtocol protocolOf(ProtocolTable table, String typeName);
 
     public abstract EntityBehavior newBehavior(EntityType<?> type);
+
+    public abstract EntityBehavior behaviorOf(Entity<?> entity);
+
+    /** Returns the {@link EntityEnvironment#host} of a kit's entity. */
+    public abstract Object hostOf(EntityKit<?> kit);
 
     public abstract WorkflowDefinition<?> definitionOf(Workflow<?, ?> workflow);
 

@@ -260,6 +260,7 @@ public final class KitHost<E extends Entity<E>> {
     }
 
     private void restartNode(Runnable whileDown) {
+        findBehavior().ifPresent(behavior -> behavior.closeResources(this::recordFailure));
         cluster.restartAll();
         whileDown.run();
         scheduler.runUntil(() -> !cluster.runningNodes().isEmpty() && !cluster.isAnythingInFlight(), 0);
@@ -368,6 +369,11 @@ public final class KitHost<E extends Entity<E>> {
         return cause instanceof UnserializableMessage unserializable
                 ? unserializable
                 : new EntityFailed(protocol.name() + " [" + id + "] failed: " + cause, cause);
+    }
+
+    /** Returns a node that outlasts restarts, as the rest of a cluster does. */
+    public SimulatedNode lastingNode() {
+        return cluster.testNode();
     }
 
     private SimulatedNode node() {
@@ -482,6 +488,11 @@ public final class KitHost<E extends Entity<E>> {
                     .filter(active -> knownErasureCount == erasureCount)
                     .ifPresent(active -> active.tell(message)));
             return true;
+        }
+
+        @Override
+        public Object host() {
+            return lastingNode();
         }
 
         @Override

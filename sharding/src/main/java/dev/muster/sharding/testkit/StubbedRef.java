@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Sent;
@@ -12,6 +13,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,6 +77,11 @@ record StubbedRef<E extends Entity<E>>(
                 return StubbedRef.this.await(request);
             }
         };
+    }
+
+    @Override
+    public <R> LivePublisher<R> watch(Request<E, R> query) {
+        return Feeds.silent();
     }
 
     @Override

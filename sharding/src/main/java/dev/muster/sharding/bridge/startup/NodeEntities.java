@@ -69,7 +69,8 @@ public final class NodeEntities {
             Map<Class<?>, EntityRegion> regions,
             StuckWorkflows stuckWorkflows,
             EventHistory eventHistory,
-            RateLimits rateLimits)
+            RateLimits rateLimits,
+            ActorSystem<?> host)
             implements WorkflowEnvironment {
         @Override
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
@@ -122,7 +123,8 @@ public final class NodeEntities {
                 Platform.of(system),
                 (delay, task) -> system.scheduler().scheduleOnce(delay, task, system.executionContext()),
                 RateLimitStats.of(system));
-        EntityEnvironment environment = new NodeReferences(regions, stuck, StoreEventHistory.of(system), limits);
+        EntityEnvironment environment =
+                new NodeReferences(regions, stuck, StoreEventHistory.of(system), limits, system);
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
         OutboxSender outboxSender = new ShardedOutboxSender(node);
         for (EntityType<?> type : types) {

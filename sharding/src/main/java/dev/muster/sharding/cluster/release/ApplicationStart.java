@@ -61,7 +61,7 @@ public final class ApplicationStart implements Extension {
         return started.isDone();
     }
 
-    CompletionStage<Boolean> whenComplete() {
+    public CompletionStage<Boolean> whenComplete() {
         return started;
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -101,6 +102,12 @@ public sealed interface BehaviorOutput {
      * {@link EntityBehavior#receivePiped}.
      */
     record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {}
+
+    /** Ends the subscription with a key, if there is one, and subscribes to the source unless that is null. */
+    record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {}
+
+    /** Passivates the entity if it still {@linkplain EntityBehavior#wantsPassivation wants that}. */
+    record Passivate() implements BehaviorOutput {}
 
     /** Sends a message that was deferred while the handler ran. */
     record Send(Runnable message) implements BehaviorOutput {}

@@ -9,6 +9,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.time.Instant;
@@ -48,6 +49,9 @@ public final class EntityBehavior {
      */
     public static final int MAX_PENDING_PIPES = 1000;
 
+    /** The limit of the subscriptions of an instance, and that of its resources. */
+    public static final int MAX_OWNED = 1000;
+
     private final Runnable onActivate;
     private final Runnable onPassivate;
     private final HandlerRegistry handlers;
@@ -65,6 +69,9 @@ public final class EntityBehavior {
     private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
+
+    /** Null until the instance owns something. */
+    private @Nullable List<AutoCloseable> resources;
 
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new HandlerRegistry(typeName);
@@ -99,6 +106,70 @@ public final class EntityBehavior {
         }
         if (state instanceof UpdateLog log) {
             log.release();
+        }
+    }
+
+    /** Subscribes, or with a null source unsubscribes, once the running handler has succeeded. */
+    public void follow(String key, @Nullable FollowedSource<?> source) {
+        requireInUserCode(source == null ? "unfollow(...)" : "follow(...)");
+        sideEffects.addOutput(new BehaviorOutput.Follow(key, source));
+    }
+
+    /** Takes over a resource of the user's code at once, so that it is closed even if that code then fails. */
+    public void closeOnStop(AutoCloseable resource) {
+        requireInUserCode("closeOnStop(...)");
+        addResource(resource);
+        if (Objects.requireNonNull(resources).size() > MAX_OWNED + 1) { // One may stand for the subscriptions.
+            throw new IllegalStateException(handlers.typeName() + " [" + id + "] has called closeOnStop(...) more than "
+                    + MAX_OWNED + " times");
+        }
+    }
+
+    public void addResource(AutoCloseable resource) {
+        if (resources == null) {
+            resources = new ArrayList<>(1);
+        }
+        resources.add(resource);
+    }
+
+    /** Closes what the instance owns, in reverse order. */
+    public void closeResources(Consumer<Throwable> onFailure) {
+        List<AutoCloseable> owned = resources;
+        resources = null;
+        while (owned != null && !owned.isEmpty()) {
+            try {
+                owned.remove(owned.size() - 1).close();
+            } catch (Throwable thrown) { // User code may throw anything.
+                onFailure.accept(thrown);
+            }
+        }
+    }
+
+    public void requestPassivation() {
+        requireInUserCode("passivate()");
+        sideEffects.setWantsPassivation(true);
+        sideEffects.addOutput(new BehaviorOutput.Passivate());
+    }
+
+    /** Returns whether the entity has asked to be passivated, and has handled nothing but watched queries since. */
+    public boolean wantsPassivation() {
+        return sideEffects.wantsPassivation();
+    }
+
+    /** Returns {@link EntityEnvironment#host}, or throws if the constructor is still running. */
+    public @Nullable Object hostFor(String method) {
+        if (environment == null) {
+            throw calledInConstructorError(method);
+        }
+        return environment.host();
+    }
+
+    private void requireInUserCode(String method) {
+        if (environment == null) {
+            throw calledInConstructorError(method);
+        } else if (!sideEffects.isInUserCode(environment.currentThread())) {
+            throw new IllegalStateException(method + " of " + handlers.typeName()
+                    + " must be called by one of its handlers or by onActivate, not by another thread");
         }
     }
 
@@ -256,7 +327,9 @@ public final class EntityBehavior {
      */
     public BehaviorOutput evaluateQuery(Object request) {
         hasBeenWatched = true;
+        boolean wantedPassivation = wantsPassivation();
         List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));
+        sideEffects.setWantsPassivation(wantedPassivation);
         BehaviorOutput last = outputs.get(outputs.size() - 1);
         String problem = null;
         if (pendingWrite != null) {
@@ -405,10 +478,15 @@ public final class EntityBehavior {
 
     /** Runs the handler for the request that a completed pipe produced. */
     public List<BehaviorOutput> receivePiped(Supplier<Object> request) {
-        sideEffects.clearCurrentRequest();
         pendingPipes = Math.max(0, pendingPipes - 1); // a pipe started by an earlier instance may complete here
-        return commitIfEmpty(runUserCode(() -> interpret(
-                runHandler(Objects.requireNonNull(request.get(), "a pipe must produce a request, produced null")))));
+        return receiveFrom("a pipe", request);
+    }
+
+    /** Runs the handler for the request that the user's function returns. */
+    public List<BehaviorOutput> receiveFrom(String origin, Supplier<Object> request) {
+        sideEffects.clearCurrentRequest();
+        return commitIfEmpty(runUserCode(() -> interpret(runHandler(
+                Objects.requireNonNull(request.get(), () -> origin + " must produce a request, produced null")))));
     }
 
     /** Completes {@code persist().thenRun(...)} at once if there is nothing to store. */

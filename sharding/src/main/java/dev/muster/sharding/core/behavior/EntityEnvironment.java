@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.watch.EventHistory;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that an entity gets from its host, such as references to other entities and the clock. A node and the
@@ -23,6 +24,11 @@ public interface EntityEnvironment {
 
     /** Returns the wall-clock time. */
     Instant now();
+
+    /** Returns the actor system or the simulated node, through which other modules find their part of a node. */
+    default @Nullable Object host() {
+        return null;
+    }
 
     /** Returns the source of stored events for followers that are behind. */
     default EventHistory eventHistory() {

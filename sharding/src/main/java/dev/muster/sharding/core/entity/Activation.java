@@ -360,7 +360,7 @@ public final class Activation extends EntityMailbox {
                 perform(lifecycle().onDormancyChecked(requireInstance().isInUse()));
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
-                if (evictionEntry == null || !entities().tryCancelEviction(evictionEntry)) {
+                if (confirmEviction()) {
                     perform(lifecycle().onEvictionConfirmed(conditions));
                 }
             }
@@ -652,6 +652,12 @@ public final class Activation extends EntityMailbox {
 
     private static Throwable causeOf(@Nullable Object subject) {
         return subject instanceof Report report ? report.causeOrDefault() : (Throwable) Objects.requireNonNull(subject);
+    }
+
+    private boolean confirmEviction() {
+        EntityInstance current = requireInstance();
+        return (current.behavior().wantsPassivation() && !current.isInUse() && !conditions.hasBacklog())
+                || (evictionEntry != null && !entities().tryCancelEviction(evictionEntry));
     }
 
     private RequestRejector rejector() {

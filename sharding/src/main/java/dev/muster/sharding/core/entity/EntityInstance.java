@@ -194,7 +194,7 @@ public final class EntityInstance implements EntityStorage.Instance {
     }
 
     /** Returns whether passivation would lose work or end a subscription. Thread safe; the result may be stale. */
-    boolean isInUse() {
+    public boolean isInUse() {
         return behavior.hasPendingPipes() || mailbox.needs(Need.RESIDENCE);
     }
 
@@ -217,6 +217,7 @@ public final class EntityInstance implements EntityStorage.Instance {
 
     void close() {
         isClosed = true;
+        behavior.closeResources(thrown -> LOG.warn("{} failed to close a resource", mailbox.label(), thrown));
         behavior.onStopped();
         endRecovery(Result.FAILED);
         turns.close();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The outputs of a dormant instance that wait until the entity is revived. Not thread safe. */
 final class HeldOutputs {
     /** The outputs that start a timer, by its key. The delays begin with the revival. */
-    private final Map<String, BehaviorOutput> timers = new LinkedHashMap<>();
+    private final Map<Object, BehaviorOutput> timers = new LinkedHashMap<>();
 
     private @Nullable Turn reviving;
 
@@ -35,7 +35,10 @@ final class HeldOutputs {
             timers.put(timer.key(), output);
         } else if (output instanceof BehaviorOutput.Cancel cancel) {
             timers.remove(cancel.key());
-        } else {
+        } else if (output
+                instanceof BehaviorOutput.Follow follow) { // An update could revive the entity, as a timer could.
+            timers.put(new BehaviorOutput.Follow(follow.key(), null), output);
+        } else if (!(output instanceof BehaviorOutput.Passivate)) {
             return false;
         }
         return true;

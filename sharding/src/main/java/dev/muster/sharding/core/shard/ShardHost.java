@@ -11,7 +11,9 @@ import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.outbox.DeliveryProgress;
 import dev.muster.sharding.core.outbox.MessageRelay;
 import dev.muster.sharding.core.outbox.RepairCommand;
+import dev.muster.sharding.core.pipe.OwnedSubscriptions;
 import dev.muster.sharding.core.pipe.PipesAndTimers;
+import dev.muster.sharding.core.pipe.SelfPassivation;
 import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -64,7 +66,13 @@ public final class ShardHost {
         this.shard = new ShardContext(
                 entities,
                 ownerActor,
-                List.of(MessageRelay.type(deliveryProgress), DeferredReplies.TYPE, PipesAndTimers.TYPE, Watchers.TYPE));
+                List.of(
+                        MessageRelay.type(deliveryProgress),
+                        DeferredReplies.TYPE,
+                        PipesAndTimers.TYPE,
+                        Watchers.TYPE,
+                        OwnedSubscriptions.TYPE,
+                        SelfPassivation.TYPE));
         this.activationHost = new Activation.Host(shard, new RequestAdmission(entities), this::onActivationClosed);
         this.epoch = epoch;
         this.ownerActor = ownerActor;

@@ -19,4 +19,7 @@ public record WatchKey(long feedId, long epoch, long position, boolean isImmedia
 
     /** The feed id of a single read, which replaces no other poll. */
     public static final long NO_FEED = 0;
+
+    /** Asks for nothing, and only keeps its entity active. */
+    public static final WatchKey KEEP_ACTIVE = new WatchKey(NO_FEED, 0, NO_POSITION, true);
 }

@@ -86,22 +86,18 @@ public final class EntityTopic<T> implements Topic<T> {
 
     @Override
     public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {
-        feed().subscribe(subscriber);
+        (entity instanceof PollTarget ? feed() : Feeds.<Update<T>>silent()).subscribe(subscriber);
     }
 
     @Override
     public LivePublisher<Update<T>> after(FeedPosition position) {
-        return feed().after(position);
+        return entity instanceof PollTarget ? feed().after(position) : Feeds.silent();
     }
 
     private Feed<T> feed() {
-        if (!(entity instanceof PollTarget target)) {
-            throw new UnsupportedOperationException("an entity in an EntityKit cannot subscribe; use ApplicationKit");
-        }
-        return Feeds.sequence(target, Subscriptions.Kind.TOPIC, type, this::decode);
+        return Feeds.sequence((PollTarget) entity, Subscriptions.Kind.TOPIC, type, this::decode);
     }
 
-    /** One unreadable message must not end every subscription, because any publisher could send it. */
     private Update<T> decode(FeedPosition position, EncodedValue encoded) {
         try {
             Object message = encoded.name().equals(messageType.name())

@@ -70,4 +70,15 @@ public final class Feeds {
             return new Sequence<>(target, source, decoder, position);
         }
     }
+
+    /** Returns a publisher without updates, for an {@code EntityKit}, whose test sends the resulting requests itself. */
+    public static <P> LivePublisher<P> silent() {
+        return subscriber -> subscriber.onSubscribe(new Flow.Subscription() {
+            @Override
+            public void request(long count) {}
+
+            @Override
+            public void cancel() {}
+        });
+    }
 }

@@ -59,4 +59,7 @@ public interface SimulatedApplication {
     default boolean isPassivationExact() {
         return false;
     }
+
+    /** Is called when the process of a node has ended. The other nodes may not have removed it yet. */
+    default void onNodeStopped(SimulatedNode node) {}
 }

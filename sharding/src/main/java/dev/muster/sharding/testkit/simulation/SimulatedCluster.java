@@ -138,7 +138,7 @@ public final class SimulatedCluster implements AutoCloseable {
         return type.cast(services.computeIfAbsent(type, any -> factory.get()));
     }
 
-    <T> Optional<T> findService(Class<T> type) {
+    public <T> Optional<T> findService(Class<T> type) {
         return Optional.ofNullable(type.cast(services.get(type)));
     }
 
@@ -478,5 +478,18 @@ public final class SimulatedCluster implements AutoCloseable {
 
     public boolean isClosed() {
         return isClosed;
+    }
+
+    /**
+     * Sends a message of a protocol that another module simulates.
+     *
+     * @param isRoutine whether an idle cluster sends it too. It then meets no faults, and is paused in long idle periods
+     */
+    public void transmit(String channel, String sender, boolean isRoutine, Runnable arrival) {
+        if (!isRoutine && faults.strikes(InjectedFault.LOST_REQUEST, channel)) {
+            trace.addFault(sender, () -> channel + " is lost");
+        } else {
+            scheduler.scheduleAsHeartbeatIf(isRoutine, () -> latencies.transmit(channel, sender, !isRoutine, arrival));
+        }
     }
 }

@@ -55,11 +55,12 @@ final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // The first poll of a subscription may be equal.
     public @Nullable Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation) {
         node.cluster().runOnKitThread("sent a request to " + delivery.label(), () -> {
             if (delivery.replyTo() instanceof PendingAsk<?> ask) {
                 node.scheduler().scheduleAsHeartbeatIf(ask.isPoll(), () -> node.watchDeadline(ask, delivery.label()));
-                if (delivery.key() instanceof WatchKey key) {
+                if (delivery.key() instanceof WatchKey key && key != WatchKey.KEEP_ACTIVE) {
                     node.openPolls().onSent(ask, new EntityName(delivery.entityType(), delivery.entityId()), key);
                 }
             }

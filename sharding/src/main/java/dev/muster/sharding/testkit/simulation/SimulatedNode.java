@@ -99,6 +99,7 @@ public final class SimulatedNode
 
     private volatile boolean isRunning = true;
     private boolean isPaused;
+    private boolean isStarting;
     private long leaseExpiryNanos = NEVER;
     private @Nullable RunningEntity currentEntity;
 
@@ -154,7 +155,7 @@ public final class SimulatedNode
         return index == TEST_INDEX ? Trace.TEST : "node " + (index + 1);
     }
 
-    String name() {
+    public String name() {
         return nameOf(index);
     }
 
@@ -219,7 +220,7 @@ public final class SimulatedNode
 
     /** Returns whether the node is running and renews its lease. */
     public boolean isHealthy() {
-        return isRunning && leaseExpiryNanos == NEVER;
+        return isRunning && !isStarting && leaseExpiryNanos == NEVER;
     }
 
     /**
@@ -251,6 +252,19 @@ public final class SimulatedNode
 
     void resume() {
         isPaused = false;
+        releaseHeld();
+    }
+
+    /** Keeps a node that has just started from running anything, until the returned action has run. */
+    public Runnable holdStart() {
+        isStarting = true;
+        return () -> {
+            isStarting = false;
+            releaseHeld();
+        };
+    }
+
+    private void releaseHeld() {
         for (Runnable next = held.poll(); next != null; next = held.poll()) {
             Runnable action = next;
             scheduler().execute(() -> whenAwake(action));
@@ -259,7 +273,7 @@ public final class SimulatedNode
 
     /** Runs an action now, or after the node's pause. It never runs if the node stops first. */
     void whenAwake(Runnable action) {
-        if (isPaused()) {
+        if (isRunning && (isPaused || isStarting)) {
             held.add(action);
         } else if (isRunning) {
             action.run();
@@ -270,6 +284,7 @@ public final class SimulatedNode
         isRunning = false;
         held.clear();
         startedShards().forEach(SimulatedShard::stop);
+        application.onNodeStopped(this);
     }
 
     List<SimulatedShard> startedShards() {
@@ -463,6 +478,11 @@ public final class SimulatedNode
             }
             return CompletableFuture.completedFuture(page);
         };
+    }
+
+    @Override
+    public Object host() {
+        return this;
     }
 
     @Override

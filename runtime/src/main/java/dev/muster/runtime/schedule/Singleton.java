@@ -1,0 +1,13 @@
+package dev.muster.runtime.schedule;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.util.Objects;
+
+/** An entity that is kept active. */
+public record Singleton<E extends Entity<E>>(Class<E> type, String id) {
+    public Singleton {
+        Objects.requireNonNull(type, "type");
+        EntityName.requireValidId(id);
+    }
+}

@@ -1,0 +1,59 @@
+package dev.muster.sharding.core.pipe;
+
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.entity.EntityFeature;
+import dev.muster.sharding.core.entity.EntityInstance;
+import dev.muster.sharding.core.entity.Turn;
+import dev.muster.sharding.foundation.subscription.FollowedSource;
+import dev.muster.sharding.foundation.watch.LiveMemory;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The publishers that one instance follows, by key. They are one of its resources, and end with it. Not thread safe. */
+public final class OwnedSubscriptions implements EntityFeature {
+    public static final Type TYPE = new Type(BehaviorOutput.Follow.class::isInstance, OwnedSubscriptions::new);
+
+    private static final long BYTES_EACH = 512;
+
+    private final EntityInstance instance;
+    private final LiveMemory memory;
+    private final Map<String, Followed<?>> byKey = new LinkedHashMap<>();
+
+    private OwnedSubscriptions(EntityInstance instance) {
+        this.instance = instance;
+        this.memory = new LiveMemory(instance.mailbox().entities().budget());
+        instance.behavior().addResource(() -> List.copyOf(byKey.keySet()).forEach(this::cancel));
+    }
+
+    @Override
+    public void perform(BehaviorOutput output, Turn turn) {
+        BehaviorOutput.Follow follow = (BehaviorOutput.Follow) output;
+        String key = follow.key();
+        FollowedSource<?> source = follow.source();
+        cancel(key);
+        if (source == null) {
+            return;
+        }
+        Followed<?> followed = new Followed<>(instance, source, () -> cancel(key));
+        boolean hasRoom = byKey.size() < EntityBehavior.MAX_OWNED && memory.hasRoom(BYTES_EACH);
+        byKey.put(key, followed);
+        memory.add(BYTES_EACH);
+        if (hasRoom) {
+            followed.subscribe();
+        } else {
+            followed.onError(new Overloaded(instance.mailbox().label() + " has " + EntityBehavior.MAX_OWNED
+                    + " subscriptions, or its node's memory budget (muster.memory-budget) has no room for another"));
+        }
+    }
+
+    private void cancel(String key) {
+        Followed<?> followed = byKey.remove(key);
+        if (followed != null) {
+            memory.add(-BYTES_EACH);
+            followed.cancel();
+        }
+    }
+}
