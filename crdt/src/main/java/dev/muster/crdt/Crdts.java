@@ -70,7 +70,7 @@ import org.slf4j.Logger;
  *
  * <p>Thread safe. Stages that have to wait are completed on a dedicated thread pool, so their callbacks may block.
  */
-public final class Crdts implements ReplicatedData, AutoCloseable {
+public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Crdts.class);
 
     private static final long REPLY_GRACE_MILLIS = 1000;

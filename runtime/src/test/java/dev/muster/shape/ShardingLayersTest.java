@@ -75,6 +75,7 @@ class ShardingLayersTest {
             runtime:                bridge bridge.startup cluster.placement cluster.release
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
+            runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
             runtime.admin:          spi.RepairPreview
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
             runtime.consumer:       testkit.simulation
@@ -83,6 +84,7 @@ class ShardingLayersTest {
             runtime.kit:            testkit.simulation
             runtime.node:           limit.RateLimitStats
             runtime.overload:       foundation.codec.ShardingStats
+            runtime.schedule:       core.delivery.Recurrence foundation.request testkit.simulation
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
             runtime.web:            foundation.json.FailureProblem
