@@ -5,6 +5,7 @@ import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.NodeEndpoint;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -32,7 +33,7 @@ public final class HotEntityBenchmark {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
 
     private final ResultSheet sheet;
-    private final List<String> subjects;
+    private final List<BuildVariant> subjects;
     private final List<String> modes;
     private final int warmUps;
     private final int rounds;
@@ -40,9 +41,7 @@ public final class HotEntityBenchmark {
 
     private HotEntityBenchmark(BenchOptions options, ResultSheet sheet) {
         this.sheet = sheet;
-        this.subjects = options.choices("subjects", Defaults.always(String.join(",", SUBJECTS)), SUBJECTS).stream()
-                .distinct()
-                .toList();
+        this.subjects = BuildVariant.fromOptions(options, Defaults.always(String.join(",", SUBJECTS)), SUBJECTS);
         this.modes = options.choices("modes", Defaults.always(String.join(",", MODES)), MODES);
         this.warmUps = options.intValue("warm-ups", new Defaults("5", "1"), 1000);
         this.rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);
@@ -74,14 +73,15 @@ public final class HotEntityBenchmark {
     private void measure(LifecycleStore store, Path directory) throws IOException, InterruptedException {
         Map<String, BenchProcess> nodes = new LinkedHashMap<>();
         try {
-            for (String subject : subjects) {
+            for (BuildVariant variant : subjects) {
+                String subject = variant.label();
                 sheet.reportProgress(store.name() + ", starting " + subject);
                 NodeEndpoint endpoint = NodeEndpoint.freeLoopback();
                 NamedValues params = new BenchNodeConfig(
                                 endpoint, endpoint, SHARDS, BenchNodeConfig.NO_PASSIVATION, directory)
                         .toParams()
-                        .with("subject", subject);
-                BenchProcess node = BenchProcess.start(subject, HotEntityNode.class, List.of(), params);
+                        .with("subject", variant.subject());
+                BenchProcess node = variant.start(HotEntityNode.class, List.of(), params);
                 nodes.put(subject, node);
                 node.awaitReady();
                 node.ask("start", store.createEmpty().apply(subject), COMMAND_TIMEOUT);

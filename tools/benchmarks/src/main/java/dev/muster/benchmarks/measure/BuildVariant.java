@@ -1,11 +1,15 @@
 package dev.muster.benchmarks.measure;
 
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.NamedValues;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * One build under test: a subject built from this checkout, or Muster built from another checkout. The speed of a
@@ -21,17 +25,27 @@ public record BuildVariant(String label, String subject, String classPath) {
     }
 
     /**
-     * Returns the selected subjects, followed by Muster from the checkout given with {@code --before}, if any.
+     * Returns the selected subjects, followed by Muster from the checkout given with {@code --before}, if any. In a case without the subject {@code muster}, that checkout runs the first selected one.
      *
      * @throws IllegalArgumentException if a subject is unknown, or the benchmarks of the other checkout have not been
      *     built
      */
     public static List<BuildVariant> fromOptions(BenchOptions options, Defaults defaults, List<String> knownSubjects) {
         List<BuildVariant> variants = new ArrayList<>();
-        options.choices("subjects", defaults, knownSubjects).forEach(subject -> variants.add(ofThisCheckout(subject)));
+        options.choices("subjects", defaults, knownSubjects).stream()
+                .distinct()
+                .forEach(subject -> variants.add(ofThisCheckout(subject)));
+        String baseline =
+                knownSubjects.contains("muster") ? "muster" : variants.get(0).subject();
         options.baselineCheckout()
-                .ifPresent(checkout -> variants.add(new BuildVariant("before", "muster", classPathIn(checkout))));
+                .ifPresent(checkout -> variants.add(new BuildVariant("before", baseline, classPathIn(checkout))));
         return variants;
+    }
+
+    /** Starts a child JVM of this build, without waiting until it is ready. */
+    public BenchProcess start(Class<?> main, List<String> jvmFlags, NamedValues params) throws IOException {
+        return BenchProcess.start(
+                label, new BenchProcess.Program(classPath, main), jvmFlags, params, OptionalInt.empty());
     }
 
     private static String classPathIn(Path checkout) {

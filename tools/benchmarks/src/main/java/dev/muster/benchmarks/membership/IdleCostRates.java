@@ -38,7 +38,7 @@ final class IdleCostRates {
         return meanRate(before, after, "cpu") / NANOS_IN_MILLI;
     }
 
-    private static double meanRate(List<NamedValues> before, List<NamedValues> after, String name) {
+    static double meanRate(List<NamedValues> before, List<NamedValues> after, String name) {
         double sum = 0;
         for (int member = 0; member < before.size(); member++) {
             NamedValues first = before.get(member);

@@ -5,11 +5,13 @@ import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.NodeEndpoint;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.process.BenchProcess;
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.harness.WorkDirectory;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +36,11 @@ public final class IdleNodeBenchmark {
     private IdleNodeBenchmark() {}
 
     /** The nodes of one subject. The first is the seed. */
-    private record Nodes(String subject, List<NodeEndpoint> endpoints, List<BenchProcess> children) {
+    private record Nodes(BuildVariant variant, List<NodeEndpoint> endpoints, List<BenchProcess> children) {
+        String subject() {
+            return variant.label();
+        }
+
         BenchProcess launchNext(Path directory) throws IOException {
             NodeEndpoint endpoint = NodeEndpoint.freeLoopback();
             endpoints.add(endpoint);
@@ -43,13 +49,26 @@ public final class IdleNodeBenchmark {
                             endpoints.get(0),
                             SHARDS,
                             BenchNodeConfig.NO_PASSIVATION,
-                            directory.resolve(subject + children.size()))
+                            directory.resolve(subject() + children.size()))
                     .toParams()
-                    .with("subject", subject);
-            BenchProcess child =
-                    BenchProcess.start(subject + " " + children.size(), IdleNode.class, PROPERTIES, params);
+                    .with("subject", variant.subject());
+            BenchProcess child = variant.start(IdleNode.class, PROPERTIES, params);
             children.add(child);
             return child;
+        }
+
+        /** Returns the usage of each node, with the CPU time of its JIT compilers as {@code compilers}. */
+        List<NamedValues> readUsage() throws IOException, InterruptedException {
+            List<NamedValues> usage = new ArrayList<>(askAll("spent"));
+            for (int node = 0; node < usage.size(); node++) {
+                usage.set(
+                        node,
+                        usage.get(node)
+                                .with(
+                                        "compilers",
+                                        readCompilerNanos(children.get(node).pid())));
+            }
+            return usage;
         }
 
         List<NamedValues> askAll(String command) throws IOException, InterruptedException {
@@ -61,8 +80,8 @@ public final class IdleNodeBenchmark {
     /** Measures the sizes in ascending order. */
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
         List<Nodes> clusters =
-                options.choices("subjects", Defaults.always(String.join(",", SUBJECTS)), SUBJECTS).stream()
-                        .map(subject -> new Nodes(subject, new ArrayList<>(), new ArrayList<>()))
+                BuildVariant.fromOptions(options, Defaults.always(String.join(",", SUBJECTS)), SUBJECTS).stream()
+                        .map(variant -> new Nodes(variant, new ArrayList<>(), new ArrayList<>()))
                         .toList();
         List<Integer> sizes = options.intValues("nodes", new Defaults("3,9", "3"), IdleCostBenchmark.MAX_NODES).stream()
                 .sorted()
@@ -70,7 +89,7 @@ public final class IdleNodeBenchmark {
         int rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);
         int seconds = options.intValue("seconds", new Defaults("30", "3"), 3600);
         int settleSeconds = options.intValue("settle", new Defaults("70", "2"), 3600);
-        sheet.setColumnOrder(SUBJECTS);
+        sheet.setColumnOrder(clusters.stream().map(Nodes::subject).toList());
         BenchCluster.describeMachine(sheet, List.of());
         sheet.addNote("all figures are per node; muster has the lan profile, and pekko runs Cluster Sharding");
         Path directory = Files.createTempDirectory("muster-bench");
@@ -106,18 +125,38 @@ public final class IdleNodeBenchmark {
         }
     }
 
+    private static long readCompilerNanos(long pid) throws IOException {
+        long nanos = 0;
+        try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
+            for (Path thread : threads) {
+                try {
+                    if (Files.readString(thread.resolve("comm")).contains(" Compiler")) {
+                        nanos += Long.parseLong(
+                                Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]);
+                    }
+                } catch (IOException ended) {
+                    // The thread has ended since the directory was listed.
+                }
+            }
+        }
+        return nanos;
+    }
+
     private static void measureRound(List<Nodes> clusters, int seconds, ResultSheet sheet)
             throws IOException, InterruptedException {
         List<List<NamedValues>> before = new ArrayList<>();
         for (Nodes cluster : clusters) {
-            before.add(cluster.askAll("spent"));
+            before.add(cluster.readUsage());
         }
         TimeUnit.SECONDS.sleep(seconds);
         for (int index = 0; index < clusters.size(); index++) {
             Nodes cluster = clusters.get(index);
-            List<NamedValues> after = cluster.askAll("spent");
+            List<NamedValues> after = cluster.readUsage();
             String cell = after.size() + " nodes";
-            sheet.add(cell, "CPU ms per second", cluster.subject(), IdleCostRates.cpuMillis(before.get(index), after));
+            double cpuMillis = IdleCostRates.cpuMillis(before.get(index), after);
+            double compilerMillis = IdleCostRates.meanRate(before.get(index), after, "compilers") / 1e6;
+            sheet.add(cell, "CPU ms per second", cluster.subject(), cpuMillis);
+            sheet.add(cell, "without compilers", cluster.subject(), cpuMillis - compilerMillis);
             sheet.add(
                     cell,
                     "Java threads",

@@ -2,6 +2,7 @@ package dev.muster.benchmarks.membership;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.swim.ClusterPace;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.Profile;
 import java.util.Arrays;
@@ -41,7 +42,7 @@ enum MembershipSubject {
 
     private static Config musterConfig(Profile profile) {
         ClusterTimings timings = profile.timings();
-        return ConfigFactory.parseString("""
+        Config config = ConfigFactory.parseString("""
                 muster.swim.profile = %1$s
                 muster.downing.profile = %1$s
                 muster.downing.hosts-ask-for-lease = on
@@ -62,5 +63,7 @@ enum MembershipSubject {
                         timings.gossipInterval().toMillis(),
                         timings.heartbeatInterval().toMillis(),
                         timings.acceptablePause().toMillis()));
+        return ClusterPace.slowDown(
+                config.withFallback(ConfigFactory.defaultReference().withOnlyPath("pekko.cluster")));
     }
 }

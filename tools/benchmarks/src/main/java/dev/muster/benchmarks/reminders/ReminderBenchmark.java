@@ -3,6 +3,7 @@ package dev.muster.benchmarks.reminders;
 import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -30,12 +31,14 @@ public final class ReminderBenchmark {
     private static final Duration RESTART_DELAY = Duration.ofSeconds(4);
 
     private final ResultSheet sheet;
+    private final BuildVariant variant;
     private final int entities;
     private final String cell;
     /** The number of entities that warm up, that are weighed, and that fire. The first two fit the default capacity. */
     private final int sample;
 
-    private ReminderBenchmark(ResultSheet sheet, int entities, int sample) {
+    private ReminderBenchmark(ResultSheet sheet, BuildVariant variant, int entities, int sample) {
+        this.variant = variant;
         this.sheet = sheet;
         this.entities = entities;
         this.cell = entities + " entities";
@@ -43,30 +46,29 @@ public final class ReminderBenchmark {
     }
 
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
-        List<String> subjects = options.choices("subjects", Defaults.always("reminder,plain"), SUBJECTS);
+        List<BuildVariant> subjects = BuildVariant.fromOptions(options, Defaults.always("reminder,plain"), SUBJECTS);
         int rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);
         int sample = options.intValue("events", new Defaults("20000", "1000"), 50_000);
         BenchCluster.describeMachine(sheet);
-        sheet.setColumnOrder(subjects);
+        sheet.setColumnOrder(SUBJECTS);
         for (int entities : options.intValues("entities", new Defaults("100000,1000000", "5000"), 1_000_000)) {
-            ReminderBenchmark benchmark = new ReminderBenchmark(sheet, entities, sample);
             for (int round = 0; round < rounds; round++) {
-                sheet.reportProgress(benchmark.cell + ", round " + round);
-                for (String subject : RoundOrder.forRound(subjects, round)) {
-                    benchmark.measure(subject);
+                sheet.reportProgress(entities + " entities, round " + round);
+                for (BuildVariant subject : RoundOrder.forRound(subjects, round)) {
+                    new ReminderBenchmark(sheet, subject, entities, sample).measure();
                 }
             }
         }
     }
 
-    private void measure(String subject) throws IOException, InterruptedException {
+    private void measure() throws IOException, InterruptedException {
         try (WorkDirectory directory = WorkDirectory.createTemporary("muster-bench")) {
             NamedValues store = BenchStore.sqlite(directory.path());
             double emptyBytes;
             try (BenchProcess node = startNode(store)) {
                 emptyBytes = heapBytes(node);
-                measureCreation(node, subject);
-                if (subject.equals("plain")) {
+                measureCreation(node);
+                if (variant.subject().equals("plain")) {
                     return;
                 }
                 measureFiring(node);
@@ -77,8 +79,9 @@ public final class ReminderBenchmark {
         }
     }
 
-    private void measureCreation(BenchProcess node, String subject) throws IOException, InterruptedException {
-        String command = subject.equals("plain") ? "touch" : "arm";
+    private void measureCreation(BenchProcess node) throws IOException, InterruptedException {
+        String subject = variant.label();
+        String command = variant.subject().equals("plain") ? "touch" : "arm";
         send(node, command, "warm", sample, DISTANT);
         double bytesBefore = heapBytes(node);
         send(node, command, "weighed", sample, DISTANT);
@@ -96,21 +99,24 @@ public final class ReminderBenchmark {
         double cpuBefore = cpuNanos(node);
         send(node, "arm", "soon", sample, Duration.ofSeconds(1));
         awaitRings(node, sample);
-        sheet.add(cell, "CPU us to create, set and fire", "reminder", (cpuNanos(node) - cpuBefore) / 1e3 / sample);
+        sheet.add(cell, "CPU us to create, set and fire", variant.label(), (cpuNanos(node) - cpuBefore) / 1e3 / sample);
     }
 
     private void measureRestart(NamedValues store, double emptyBytes) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         try (BenchProcess node = startNode(store)) {
             awaitRings(node, DUE_AT_RESTART);
-            sheet.add(cell, "restart s", "reminder", secondsSince(startNanos));
-            sheet.add(cell, "restart CPU s", "reminder", cpuNanos(node) / 1e9);
-            sheet.add(cell, "MB added to the heap after restart", "reminder", (heapBytes(node) - emptyBytes) / 1e6);
+            sheet.add(cell, "restart s", variant.label(), secondsSince(startNanos));
+            sheet.add(cell, "restart CPU s", variant.label(), cpuNanos(node) / 1e9);
+            sheet.add(
+                    cell, "MB added to the heap after restart", variant.label(), (heapBytes(node) - emptyBytes) / 1e6);
         }
     }
 
-    private static BenchProcess startNode(NamedValues store) throws IOException, InterruptedException {
-        return BenchProcess.startAndAwaitReady("reminders", ReminderNode.class, BenchCluster.JVM_FLAGS, store);
+    private BenchProcess startNode(NamedValues store) throws IOException, InterruptedException {
+        BenchProcess node = variant.start(ReminderNode.class, BenchCluster.JVM_FLAGS, store);
+        node.awaitReady();
+        return node;
     }
 
     private static void send(BenchProcess node, String command, String prefix, int count, Duration delay)

@@ -3,6 +3,7 @@ package dev.muster.benchmarks.workflows;
 import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -28,9 +29,11 @@ public final class WorkflowBenchmark {
     /** The load of the warm-up and of the {@code growth} mode. */
     private static final Load STANDARD_LOAD = new Load(3, 32);
 
+    private static final int FIRST_MINUTE_SECONDS = 60;
     private static final int GROWTH_BATCHES = 10;
 
     private final ResultSheet sheet;
+    private final List<BuildVariant> variants;
     private final List<String> subjectNames;
     private final List<String> modes;
     private final List<Load> loads = new ArrayList<>();
@@ -62,9 +65,8 @@ public final class WorkflowBenchmark {
     private WorkflowBenchmark(BenchOptions options, ResultSheet sheet) {
         this.sheet = sheet;
         String installed = TemporalDevServer.isInstalled() ? "muster,dbos,temporal" : "muster,dbos";
-        this.subjectNames = options.choices("subjects", Defaults.always(installed), SUBJECTS).stream()
-                .distinct()
-                .toList();
+        this.variants = BuildVariant.fromOptions(options, Defaults.always(installed), SUBJECTS);
+        this.subjectNames = variants.stream().map(BuildVariant::label).toList();
         if (subjectNames.contains("temporal") && !TemporalDevServer.isInstalled()) {
             throw new IllegalArgumentException("the subject temporal needs the temporal executable on the PATH");
         }
@@ -100,11 +102,12 @@ public final class WorkflowBenchmark {
     private void measure(BenchPostgresqlServer postgresql, @Nullable TemporalDevServer temporal)
             throws IOException, InterruptedException {
         try {
-            for (String name : subjectNames) {
-                if (name.equals("temporal") && temporal != null) {
-                    startSubject(name, NamedValues.empty().with("address", temporal.address()), temporal::cpuSeconds);
+            for (BuildVariant variant : variants) {
+                if (variant.subject().equals("temporal") && temporal != null) {
+                    startSubject(
+                            variant, NamedValues.empty().with("address", temporal.address()), temporal::cpuSeconds);
                 } else {
-                    startSubject(name, BenchStore.postgresql(postgresql.createDatabase()), postgresql::cpuSeconds);
+                    startSubject(variant, BenchStore.postgresql(postgresql.createDatabase()), postgresql::cpuSeconds);
                 }
             }
             for (Subject subject : subjects) {
@@ -126,17 +129,32 @@ public final class WorkflowBenchmark {
         }
     }
 
-    private void startSubject(String name, NamedValues server, DoubleSupplier serverCpuSeconds)
+    private void startSubject(BuildVariant variant, NamedValues server, DoubleSupplier serverCpuSeconds)
             throws IOException, InterruptedException {
-        BenchProcess child = BenchProcess.startAndAwaitReady(
-                name, WorkflowNode.class, List.of(), NamedValues.empty().with("subject", name));
-        subjects.add(new Subject(name, child, serverCpuSeconds));
+        BenchProcess child =
+                variant.start(WorkflowNode.class, List.of(), NamedValues.empty().with("subject", variant.subject()));
+        subjects.add(new Subject(variant.label(), child, serverCpuSeconds));
+        child.awaitReady();
         child.ask("connect", server, COMMAND_TIMEOUT);
     }
 
     /** Ends with one round for each other length, which starts the shards of Muster's entity type for that length. */
     private void warmUp(Subject subject) throws IOException, InterruptedException {
-        subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", warmUps * seconds));
+        int remainingSeconds = warmUps * seconds;
+        if (remainingSeconds > FIRST_MINUTE_SECONDS + rounds * seconds) {
+            subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", FIRST_MINUTE_SECONDS));
+            for (int round = 0; round < rounds; round++) {
+                NamedValues result =
+                        subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", seconds));
+                sheet.add(
+                        STANDARD_LOAD.label() + ", after a minute",
+                        "workflows/s",
+                        subject.name(),
+                        result.getDouble("rate"));
+            }
+            remainingSeconds -= FIRST_MINUTE_SECONDS + rounds * seconds;
+        }
+        subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", remainingSeconds));
         for (int steps : loads.stream().map(Load::steps).distinct().toList()) {
             if (steps != STANDARD_LOAD.steps()) {
                 subject.runRound(
