@@ -1128,7 +1128,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * }</pre>
          *
          * <p>The start fails if a key under {@code muster} does not exist. A Pekko key takes effect only if neither
-         * Muster nor {@code application.conf} sets it.
+         * Muster nor {@code application.conf} sets it, and the node logs a warning otherwise.
          *
          * @param settings values by full key; each is a string, number, Boolean or duration, or a list of them
          */

@@ -390,6 +390,7 @@ public final class DowningStateMachine {
             return; // It answers another node at this address.
         }
 
+        renewals.onVote(from);
         recordUpdater.onVote(from, vote);
         claimTracker.onVote(nowNanos, from, vote);
         boolean isBarred = recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(from);

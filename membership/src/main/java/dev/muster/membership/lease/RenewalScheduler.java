@@ -8,14 +8,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides when this node sends a lease renewal, and to which members. In a large cluster, a routine renewal goes to a
- * quorum plus a margin, and to the remaining members only if that yields too few grants. For a skipped member, this is
+ * Decides when this node sends a lease renewal, and to which members. A routine renewal goes only to a
+ * quorum, and to the remaining members only if that yields too few grants. For a skipped member, this is
  * the same as a lost or late message, so safety does not depend on it. Not thread safe.
  */
 final class RenewalScheduler {
-    /** Up to this cluster size, every renewal goes to all members. */
     private static final int MAX_SMALL_CLUSTER_SIZE = 32;
-    /** A routine renewal goes to a majority plus one in this many members. */
+    /** In a large cluster, a routine renewal goes to a majority plus one in this many members. */
     private static final int MARGIN_DIVISOR = 20;
 
     private final NodeId self;
@@ -25,6 +24,9 @@ final class RenewalScheduler {
     private final long intervalNanos;
     /** The latest renewal, addressed to each member that has not been sent it yet. */
     private final List<DowningOutput> deferredSends = new ArrayList<>();
+
+    /** The members that have not voted since they were last sent a renewal. */
+    private final SortedSet<NodeId> silentMembers = new TreeSet<>();
 
     private long nextRenewalNanos;
     private boolean isUrgent;
@@ -49,25 +51,30 @@ final class RenewalScheduler {
 
     boolean isLargeCluster(int memberCount) {
         // Simulation only: with the rule disabled, a small cluster behaves like a large one. This is safe.
-        return memberCount > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_ASK_ALL);
+        return memberCount > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
+    }
+
+    void onVote(NodeId voter) {
+        silentMembers.remove(voter);
     }
 
     boolean isDue(long nowNanos) {
         return isUrgent || nowNanos - nextRenewalNanos >= 0;
     }
 
-    /**
-     * Sends {@code renewal} to all of {@code members}, or to a subset if the cluster is large and the renewal is
-     * routine.
-     */
+    /** Sends {@code renewal} to all of {@code members}, or to a subset if the renewal is routine. */
     void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, List<DowningOutput> outputs) {
-        boolean isLarge = isLargeCluster(members.size());
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
         // Planted bug (simulation only): with the rule disabled, a failed renewal does not widen the next one.
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
                 && (wasRecentlyRenewed || disabledRules.contains(DowningRule.ASK_THE_REST));
-        SortedSet<NodeId> recipients = isLarge && isRoutine ? selectRecipients(members, renewal.number()) : members;
+        // A small cluster has no margin, so one silent member would delay every second renewal.
+        silentMembers.retainAll(members);
+        boolean maySkipMembers = isRoutine && (isLargeCluster(members.size()) || silentMembers.isEmpty());
+        SortedSet<NodeId> recipients = maySkipMembers ? selectRecipients(members, renewal.number()) : members;
+        silentMembers.addAll(recipients);
+        silentMembers.remove(self);
         deferredSends.clear();
         for (NodeId node : members) {
             if (!node.equals(self)) {
@@ -86,7 +93,8 @@ final class RenewalScheduler {
         List<NodeId> ring = List.copyOf(members);
         int selfIndex = members.headSet(self).size();
         SortedSet<NodeId> selected = new TreeSet<>();
-        for (int step = 0; step <= ring.size() / 2 + ring.size() / MARGIN_DIVISOR + 1; step++) {
+        int margin = isLargeCluster(ring.size()) ? ring.size() / MARGIN_DIVISOR + 1 : 0;
+        for (int step = 0; step <= ring.size() / 2 + margin; step++) {
             selected.add(
                     ring.get(Math.floorMod(renewalNumber % 2 == 0 ? selfIndex + step : selfIndex - step, ring.size())));
         }

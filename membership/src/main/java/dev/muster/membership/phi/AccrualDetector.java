@@ -32,10 +32,20 @@ public final class AccrualDetector {
     private final double acceptablePauseMicros;
     private final double outageLevel;
     private final long firstEstimateNanos;
+    private final long plannedDelayNanos;
     private boolean isMonitoring;
     private long lastHeartbeatNanos;
 
     public AccrualDetector(AccrualSettings settings) {
+        this(settings, 0);
+    }
+
+    /**
+     * Creates a detector for a sender that may delay any heartbeat by up to {@code plannedDelayNanos}. Only lateness
+     * beyond that is sampled, so the planned delay uses up a part of the acceptable pause and postpones no suspicion.
+     */
+    public AccrualDetector(AccrualSettings settings, long plannedDelayNanos) {
+        this.plannedDelayNanos = plannedDelayNanos;
         this.intervals = new IntervalWindow(settings.window());
         this.minimumDeviationMicros = settings.minimumDeviation().toNanos() / 1e3;
         this.acceptablePauseMicros = settings.acceptablePause().toNanos() / 1e3;
@@ -58,12 +68,20 @@ public final class AccrualDetector {
         long intervalNanos = nowNanos - lastHeartbeatNanos;
         if (intervalNanos >= 0) {
             if (phi(nowNanos) < outageLevel) {
-                intervals.add(intervalNanos);
+                intervals.add(
+                        plannedDelayNanos == 0
+                                ? intervalNanos
+                                : Math.max(firstEstimateNanos, intervalNanos - plannedDelayNanos));
             }
             lastHeartbeatNanos = nowNanos;
         } else {
             intervals.add(0);
         }
+    }
+
+    /** Returns whether the next heartbeat is late by more than the estimated interval. */
+    public boolean isOverdue(long nowNanos) {
+        return isMonitoring && nowNanos - lastHeartbeatNanos > plannedDelayNanos + 2 * firstEstimateNanos;
     }
 
     /** Returns whether at least one heartbeat has been recorded. */

@@ -241,7 +241,11 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
 
     @Override
     public void onSend(SwimOutput.Send output) {
-        setup.transport().send(output.to(), setup.codec().encode(output.packet()));
+        setup.transport()
+                .send(
+                        output.to(),
+                        setup.codec().encode(output.packet()),
+                        !setup.view().isHealthy(output.to()));
         setup.view().probeLog.onSent(nowNanos(), output.to(), output.packet().message());
     }
 

@@ -198,6 +198,7 @@ public final class SwimExtension implements Extension {
                 ACTOR_NAME);
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
         system.registerOnTermination(() -> SwimAccess.unregister(system.eventStream()));
+        ClusterPacer.startIfNeeded(cluster, view);
         return new Running(self, view, transport, actor);
     }
 

@@ -104,7 +104,8 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         this.threshold = config.hasPath("threshold") ? config.getDouble("threshold") : DEFAULT_THRESHOLD;
         AccrualSettings settings = readSettings(config, threshold);
         this.heartbeatIntervalNanos = settings.firstEstimate().toNanos();
-        this.heartbeats = new AccrualDetector(settings);
+        this.heartbeats =
+                new AccrualDetector(settings, (ClusterPace.readSlowdown(config) - 1) * heartbeatIntervalNanos);
     }
 
     /**
@@ -119,7 +120,8 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
                         : defaults.window(),
                 durationOrDefault(config, "min-std-deviation", defaults.minimumDeviation()),
                 durationOrDefault(config, "acceptable-heartbeat-pause", defaults.acceptablePause()),
-                durationOrDefault(config, "heartbeat-interval", defaults.firstEstimate()),
+                durationOrDefault(config, "heartbeat-interval", defaults.firstEstimate())
+                        .dividedBy(ClusterPace.readSlowdown(config)),
                 threshold);
     }
 
@@ -168,7 +170,11 @@ public class SwimFailureDetector implements FailureDetector, FailureDetectorWith
         long gracePeriodNanos = peerState.isEmpty() || isIsolated
                 ? heartbeatIntervalNanos
                 : gracePeriodNanos(peerState.get(), linkFailedAfter.toNanos());
-        return !checkLinkFailed(clockNanos.getAsLong(), gracePeriodNanos) && isReachable;
+        long nowNanos = clockNanos.getAsLong();
+        if (heartbeats.isOverdue(nowNanos)) {
+            access.ifPresent(found -> found.view().notifyChange());
+        }
+        return !checkLinkFailed(nowNanos, gracePeriodNanos) && isReachable;
     }
 
     /**

@@ -32,6 +32,7 @@ public final class SwimView {
     final ProbeLog probeLog = new ProbeLog();
     volatile double suspicionThreshold;
     private volatile boolean isIsolated;
+    private volatile Runnable changeListener = () -> {};
     private volatile MembershipHealth health = MembershipHealth.UNKNOWN;
     private volatile SortedMap<String, Long> counts = Collections.emptySortedMap();
 
@@ -40,9 +41,30 @@ public final class SwimView {
         return Optional.ofNullable(peerStates.get(address));
     }
 
+    /** Returns whether {@code node} is alive, is not being downed, and answers this node directly. */
+    public boolean isHealthy(NodeId node) {
+        PeerState state = peerStates.get(node.contactPoint());
+        return state != null
+                && state.memberState().node().equals(node)
+                && state.memberState().status() == Status.ALIVE
+                && state.link() == Link.UP
+                && !isIsolated
+                && !isDowned(node);
+    }
+
+    /** Sets the listener for anything that may change a peer's reachability. Any thread may call it. */
+    public void setChangeListener(Runnable listener) {
+        changeListener = listener;
+    }
+
+    void notifyChange() {
+        changeListener.run();
+    }
+
     /** Records that {@code node} is being downed and can no longer act. */
     void markDowned(NodeId node) {
         downedNodes.add(node);
+        notifyChange();
     }
 
     public boolean isDowned(NodeId node) {
@@ -88,6 +110,7 @@ public final class SwimView {
                     : Link.UP;
             peerStates.put(address, new PeerState(memberState, link));
         }
+        notifyChange();
     }
 
     /** Sets the link state, unless a different node is now at the peer's address. */
@@ -97,10 +120,12 @@ public final class SwimView {
                 (address, current) -> current.memberState().node().equals(peer)
                         ? new PeerState(current.memberState(), link)
                         : current);
+        notifyChange();
     }
 
     public void updateIsolation(Isolation isolation) {
         isIsolated = isolation == Isolation.ISOLATED;
+        notifyChange();
     }
 
     /** Replaces the health and counter snapshots. */

@@ -13,6 +13,12 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.RootActorPath;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.UniqueAddress;
+import org.apache.pekko.remote.artery.ArteryTransport;
+import org.apache.pekko.remote.artery.Association;
+import org.apache.pekko.remote.artery.OutboundHandshake;
+import scala.Option;
 
 /**
  * Sends frames between system actors with the same name on different nodes, over Artery's control stream. Frames can be
@@ -48,13 +54,41 @@ public final class ControlTransport {
      * Sends a frame to the peer actor on {@code to} without blocking. The caller must not modify the array afterward.
      */
     public void send(NodeId to, byte[] frame) {
+        send(to, frame, false);
+    }
+
+    /** Sends a frame so that it is also accepted by a new process at the address, if {@code mayHaveRestarted}. */
+    public void send(NodeId to, byte[] frame, boolean mayHaveRestarted) {
         if (frame.length < 1 || frame.length > ControlFrame.MAX_BYTES) {
             recordDrop(FrameDropReason.UNSENDABLE, frame.length + " bytes to " + to);
             return;
         }
         counters.recordSent();
+        repeatHandshakeIfNeeded(to, mayHaveRestarted);
         ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
+    }
+
+    /**
+     * A restarted process drops this node's messages until it gets a handshake, which Artery repeats only once per
+     * {@code inject-handshake-interval}. Artery itself retries the first handshake with an address.
+     */
+    private void repeatHandshakeIfNeeded(NodeId to, boolean mayHaveRestarted) {
+        Address address = addressOf(to);
+        if (system.provider() instanceof RemoteActorRefProvider provider
+                && provider.transport() instanceof ArteryTransport artery
+                && !artery.isShutdown()
+                && !address.equals(selfAddress)) {
+            try {
+                Association association = artery.association(address);
+                Option<UniqueAddress> peer = association.associationState().uniqueRemoteAddress();
+                if (peer.isDefined() && (mayHaveRestarted || peer.get().uid() != to.uid())) {
+                    association.sendControl(new OutboundHandshake.HandshakeReq(artery.localAddress(), address));
+                }
+            } catch (RuntimeException streamStopped) {
+                // Artery is stopping, or is restarting the stream, which then begins with a handshake.
+            }
+        }
     }
 
     /** Returns the Pekko address of {@code node}. */

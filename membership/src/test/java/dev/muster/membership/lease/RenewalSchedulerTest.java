@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which members receive a node's lease renewals in a large cluster. */
+/** Tests which members receive a node's lease renewals. */
 class RenewalSchedulerTest {
     private final SortedSet<NodeId> others = new TreeSet<>();
 
@@ -50,8 +50,8 @@ class RenewalSchedulerTest {
 
     @ParameterizedTest
     @Tag("slow")
-    @CsvSource({"32, 31", "33, 18", "100, 56", "1000, 551"})
-    void above_32_members_a_renewal_goes_to_an_alternating_quorum_plus_a_margin(int members, int some) {
+    @CsvSource({"3, 1", "4, 2", "32, 16", "33, 18", "100, 56", "1000, 551"})
+    void a_renewal_goes_to_an_alternating_quorum_plus_a_margin_above_32_members(int members, int some) {
         DowningHarness node = among(members);
 
         List<NodeId> first = asked(node.run(500));
@@ -75,6 +75,18 @@ class RenewalSchedulerTest {
 
         assertThat(asked(outputs)).containsExactlyElementsOf(Split.without(others, first));
         assertThat(outputs).contains(new DowningOutput.LeaseExpiryChanged(DowningHarness.at(3_500)));
+    }
+
+    @Test
+    void a_small_cluster_asks_all_members_for_as_long_as_one_is_silent() {
+        DowningHarness node = among(3);
+        node.voting.remove(others.last());
+        node.run(1_400);
+
+        assertThat(asked(node.run(100))).hasSize(2);
+        node.voting.addAll(others);
+        assertThat(asked(node.run(500))).hasSize(2);
+        assertThat(asked(node.run(500))).hasSize(1);
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
 import dev.muster.membership.swim.SwimOutput.Link;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.event.EventStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -182,6 +183,40 @@ class SwimFailureDetectorTest {
 
     private SwimAccess access() {
         return new SwimAccess(view, Duration.ofSeconds(15));
+    }
+
+    @Test
+    void slow_heartbeats_do_not_delay_the_detection_of_a_broken_link() {
+        SwimFailureDetector detector = detectorAfterSlowHeartbeats();
+
+        assertThat(look(detector, 19)).isTrue();
+        assertThat(look(detector, 1)).isFalse();
+    }
+
+    @Test
+    void a_slow_heartbeat_that_is_overdue_is_reported_as_a_change() {
+        SwimFailureDetector detector = detectorAfterSlowHeartbeats();
+        AtomicInteger changes = new AtomicInteger();
+        view.setChangeListener(changes::incrementAndGet);
+
+        look(detector, 2);
+        assertThat(changes).hasValue(0);
+        look(detector, 1);
+        assertThat(changes).hasValue(1);
+    }
+
+    private SwimFailureDetector detectorAfterSlowHeartbeats() {
+        SwimFailureDetector detector = new SwimFailureDetector(
+                ConfigFactory.parseString("heartbeat-interval = 2s, muster-slowdown = 4"),
+                () -> Optional.of(access()),
+                () -> nowNanos);
+        detector.setAddress("pekko://muster@127.0.0.1:7001");
+        stand("ALIVE", Link.UP, Isolation.CONNECTED);
+        for (int beat = 0; beat < 20; beat++) {
+            look(detector, 2);
+            detector.heartbeat();
+        }
+        return detector;
     }
 
     private SwimFailureDetector detector(Optional<SwimAccess> access) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.config;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.HostName;
 import dev.muster.persistence.cassandra.DriverVariables;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
@@ -165,19 +166,43 @@ public final class ConfigWarnings {
         return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z.]", "");
     }
 
-    /** Returns a warning for each Pekko setting whose configured value the node has overridden. */
-    public static List<String> forOverriddenPekkoSettings(Config application, Config effective) {
+    /** Returns a warning for each Pekko setting of the builder or the application that has been overridden. */
+    public static List<String> forOverriddenPekkoSettings(Config builder, Config application, Config effective) {
+        SortedMap<String, String> reasons = new TreeMap<>();
+        for (String key : findOverridden(builder, effective)) {
+            reasons.put(
+                    key, "the node and application.conf take precedence over the builder; move it to application.conf");
+        }
         Config configured = application.resolveWith(effective); // application.conf may refer to keys from other sources
-        return MUSTER_KEY_BY_PEKKO_KEY.entrySet().stream()
-                .filter(entry -> configured.hasPath(entry.getKey())
-                        && !valueAsString(configured, entry.getKey()).equals(valueAsString(effective, entry.getKey())))
-                .map(entry -> "The setting " + entry.getKey() + " has no effect, because the node overrides it; set "
-                        + entry.getValue())
+        for (String key : findOverridden(configured, effective)) {
+            // A list also differs if application.conf has only appended to it.
+            if (configured.getValue(key).valueType() != ConfigValueType.LIST
+                    || MUSTER_KEY_BY_PEKKO_KEY.containsKey(key)) {
+                reasons.put(key, "the node overrides it; remove it");
+            }
+        }
+        MUSTER_KEY_BY_PEKKO_KEY.forEach(
+                (key, musterKey) -> reasons.replace(key, "the node overrides it; set " + musterKey));
+        return reasons.entrySet().stream()
+                .map(entry -> "The setting " + entry.getKey() + " has no effect, because " + entry.getValue())
+                .toList();
+    }
+
+    private static List<String> findOverridden(Config source, Config effective) {
+        return source.withOnlyPath("pekko").entrySet().stream()
+                .map(Map.Entry::getKey)
+                .filter(key ->
+                        !effective.hasPath(key) || !valueAsString(source, key).equals(valueAsString(effective, key)))
                 .toList();
     }
 
     private static String valueAsString(Config config, String key) {
-        return String.valueOf(config.getValue(key).unwrapped());
+        String text = String.valueOf(config.getValue(key).unwrapped());
+        return switch (text) {
+            case "on", "yes" -> "true";
+            case "off", "no" -> "false";
+            default -> text;
+        };
     }
 
     private static String unusedDiscoverySettingWarning(String key, String value, String method) {

@@ -3,12 +3,14 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
+import dev.muster.membership.swim.ClusterPace;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.sqlite.JournalFiles;
@@ -50,6 +52,7 @@ public final class NodeConfig {
      */
     private static final String CASSANDRA_DRIVER = "datastax-java-driver";
 
+    private static final String PROFILE_ORIGIN = "muster.profile";
     private static final String ROLES = "pekko.cluster.roles";
 
     public static final String DURABLE_KEYS = "muster.durable-keys";
@@ -103,18 +106,27 @@ public final class NodeConfig {
         if (tls != null) {
             required.putAll(tlsSettings(tls));
         }
-        Config config = ConfigFactory.parseMap(required)
+        Config unpaced = ConfigFactory.parseMap(required)
                 .withValue(CASSANDRA_DRIVER, merged.getValue(CASSANDRA_DRIVER))
                 .withFallback(application.withoutPath("muster")) // merged has these keys in normalized form
                 .withFallback(loggerSettings(application, merged))
                 .withFallback(
-                        ConfigFactory.parseMap(tunedDefaults(settings.profile().timings())))
+                        ConfigFactory.parseMap(tunedDefaults(settings.profile().timings()), PROFILE_ORIGIN))
                 .withFallback(ConfigFactory.parseMap(store.pekkoDefaults()))
                 .withFallback(merged)
                 .resolve();
+        Config config = hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced;
         return DirectConnections.areDirect(config)
                 ? config
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
+    }
+
+    /** An application that sets any of these timings gets all of them exactly as they are configured. */
+    private static boolean hasDefaultPace(Config config) {
+        return ClusterPace.KEYS.stream().allMatch(key -> {
+            ConfigOrigin origin = config.getValue(key).origin();
+            return origin.description().equals(PROFILE_ORIGIN) || "reference.conf".equals(origin.resource());
+        });
     }
 
     /**

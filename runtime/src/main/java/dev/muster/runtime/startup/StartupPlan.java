@@ -113,7 +113,8 @@ public record StartupPlan(
             ConfigWarnings.forUnknownSystemProperties(
                             System.getProperties().stringPropertyNames(), builderSettings.keySet())
                     .forEach(LOG::warn);
-            ConfigWarnings.forOverriddenPekkoSettings(application, config).forEach(LOG::warn);
+            ConfigWarnings.forOverriddenPekkoSettings(ConfigFactory.parseMap(builderSettings), application, config)
+                    .forEach(LOG::warn);
             ConfigWarnings.forUnusedWebTls(settings, merged).forEach(LOG::warn);
             ConfigWarnings.forUnusedPostgresqlSettings(settings, merged, dataSource != null)
                     .forEach(LOG::warn);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.swim.ClusterPace;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
@@ -53,7 +54,19 @@ class NodeConfigTest {
 
         assertThat(config.getDuration("pekko.cluster.failure-detector.acceptable-heartbeat-pause"))
                 .isEqualTo(Duration.ofSeconds(10));
-        assertThat(config.getDuration("pekko.cluster.gossip-interval")).isEqualTo(Duration.ofMillis(500));
+        assertThat(config.getDuration("pekko.cluster.gossip-interval"))
+                .isEqualTo(Duration.ofMillis(500).multipliedBy(ClusterPace.SLOWDOWN));
+    }
+
+    @Test
+    void no_timing_is_slowed_once_the_application_sets_one() {
+        for (String key : ClusterPace.KEYS) {
+            Config config = configOf("muster.profile = lan", key + " = 1 s");
+
+            assertThat(config.getDuration(key)).isEqualTo(Duration.ofSeconds(1));
+            assertThat(config.hasPath("pekko.cluster.failure-detector." + ClusterPace.SLOWDOWN_KEY))
+                    .isFalse();
+        }
     }
 
     @Test

@@ -132,12 +132,48 @@ class StartupPlanTest {
                 """);
 
         assertThat(ConfigWarnings.forOverriddenPekkoSettings(
-                        application, plan("muster.port", "7356").config()))
+                        ConfigFactory.empty(),
+                        application,
+                        plan("muster.port", "7356").config()))
                 .containsExactly(
                         "The setting pekko.cluster.seed-nodes has no effect, because the node "
                                 + "overrides it; set muster.seeds",
                         "The setting pekko.remote.artery.canonical.port has no effect, because the "
                                 + "node overrides it; set muster.port");
+    }
+
+    @Test
+    void warns_of_a_pekko_setting_of_the_builder_only_if_it_is_overridden() {
+        Map<String, Object> settings = Map.of(
+                "muster.cluster-name",
+                "demo",
+                "pekko.cluster.gossip-interval",
+                "5 s",
+                "pekko.actor.allow-java-serialization",
+                false,
+                "pekko.log-dead-letters",
+                3);
+
+        Config effective = StartupPlan.create(settings, null, null, List.of()).config();
+
+        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
+                        ConfigFactory.parseMap(settings), ConfigFactory.empty(), effective))
+                .singleElement()
+                .asString()
+                .contains("pekko.cluster.gossip-interval", "move it to application.conf");
+    }
+
+    @Test
+    void warns_of_a_fixed_pekko_setting_that_has_no_muster_key() {
+        Config application = ConfigFactory.parseString("pekko.actor.allow-java-serialization = on");
+
+        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
+                        ConfigFactory.empty(),
+                        application,
+                        plan("muster.port", "7356").config()))
+                .singleElement()
+                .asString()
+                .contains("pekko.actor.allow-java-serialization", "remove it");
     }
 
     private static StartupPlan plan(String key, String value) {

@@ -3,6 +3,7 @@ package dev.muster.simulation.downing;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.ClusterPace;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Swim;
 import dev.muster.membership.swim.SwimFailureDetector;
@@ -23,20 +24,34 @@ import java.util.function.LongSupplier;
  * heartbeat. The settings are those for a local network.
  */
 public final class HeartbeatMonitor {
-    /** The interval between Pekko's heartbeats. */
-    public static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
 
+    private static final Duration SLOW_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(ClusterPace.SLOWDOWN);
     private static final Duration LINK_FAILED_AFTER = Duration.ofSeconds(15);
-    private static final Config CONFIG = ConfigFactory.parseMap(
-            Map.of("heartbeat-interval", HEARTBEAT_INTERVAL, "acceptable-heartbeat-pause", Duration.ofSeconds(3)));
+    private static final Config CONFIG = ConfigFactory.parseMap(Map.of(
+            "heartbeat-interval",
+            SLOW_INTERVAL,
+            ClusterPace.SLOWDOWN_KEY,
+            ClusterPace.SLOWDOWN,
+            "acceptable-heartbeat-pause",
+            Duration.ofSeconds(3)));
 
     private final LongSupplier clockNanos;
     private final SwimView view = new SwimView();
     private final SortedMap<NodeId, SwimFailureDetector> detectors = new TreeMap<>();
+    private long lastChangeNanos;
 
     /** Creates a monitor without any members. */
     public HeartbeatMonitor(LongSupplier clockNanos) {
         this.clockNanos = clockNanos;
+        view.setChangeListener(() -> lastChangeNanos = clockNanos.getAsLong());
+    }
+
+    /** Returns the time between two heartbeats, which is longer while nothing changes, as on a real node. */
+    public Duration heartbeatInterval() {
+        boolean isSettled = clockNanos.getAsLong() - lastChangeNanos >= SLOW_INTERVAL.toNanos()
+                && detectors.keySet().stream().allMatch(view::isHealthy);
+        return isSettled ? SLOW_INTERVAL : HEARTBEAT_INTERVAL;
     }
 
     /**

@@ -184,7 +184,8 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
                         swim.remove(node.localClockNanos(), world.nodeTable.nodeId(nodeIndex))));
         knownMembers = members;
         long receivers = nextMembersInRing(members) | (unreachableMembers & members);
-        if (node.localClockNanos() - lastHeartbeatNanos >= HeartbeatMonitor.HEARTBEAT_INTERVAL.toNanos()) {
+        if (node.localClockNanos() - lastHeartbeatNanos
+                >= monitor.heartbeatInterval().toNanos()) {
             lastHeartbeatNanos = node.localClockNanos();
             BitMasks.forEach(receivers, this::monitorAndSendHeartbeat);
         }

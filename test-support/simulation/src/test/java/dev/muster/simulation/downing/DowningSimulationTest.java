@@ -125,7 +125,7 @@ class DowningSimulationTest {
                 "LATE_NODES_WAIT",
                 "LEASELESS_MEMBERS_GO",
                 "ASK_THE_REST",
-                "SMALL_CLUSTERS_ASK_ALL"
+                "SMALL_CLUSTERS_COUNT_AT_ONCE"
             })
     void the_simulation_detects_each_disabled_rule(DowningRule rule) {
         Set<DowningRule> off = EnumSet.of(rule);

@@ -21,7 +21,7 @@ class LargeClusterTest {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final int NODES = 34;
     private static final Set<DowningRule> NONE = EnumSet.noneOf(DowningRule.class);
-    private static final Set<DowningRule> AS_IF_LARGE = EnumSet.of(DowningRule.SMALL_CLUSTERS_ASK_ALL);
+    private static final Set<DowningRule> AS_IF_LARGE = EnumSet.of(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
 
     @Test
     @Tag("slow")
@@ -33,6 +33,20 @@ class LargeClusterTest {
 
         long allAskAll = 6L * NODES * 2 * (NODES - 1); // Six rounds, each with a renewal and a vote per pair.
         assertThat(world.network.deliveredCount() - before).as("all messages").isLessThan(allAskAll);
+    }
+
+    @Test
+    @Tag("slow")
+    void an_idle_node_among_fifty_sends_fewer_than_130_messages_per_second() {
+        DowningWorld world = world(50, NONE);
+        world.network.runFor(15 * SECOND);
+        long before = world.network.deliveredCount();
+
+        assertThat(lapses(world, world.runningNodes(), 10)).isZero();
+
+        double perNodeAndSecond = (world.network.deliveredCount() - before) / 50.0 / 10;
+        System.out.println("Messages per idle node and second: " + perNodeAndSecond);
+        assertThat(perNodeAndSecond).isLessThan(130);
     }
 
     @Test
@@ -104,8 +118,12 @@ class LargeClusterTest {
 
     /** Returns a simulated cluster in which all nodes are up and hold leases. */
     private static DowningWorld world(Set<DowningRule> off) {
+        return world(NODES, off);
+    }
+
+    private static DowningWorld world(int nodes, Set<DowningRule> off) {
         DowningRunPlan plan = new DowningRunPlan(
-                NODES,
+                nodes,
                 0,
                 DowningSettings.lan(),
                 0.001,

@@ -1,0 +1,55 @@
+package dev.muster.membership.swim;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The settings that let Pekko Cluster run slowly while membership is settled. Pekko's timers cannot change their
+ * intervals, so they get the slow ones, and {@link ClusterPacer} adds ticks at the original rate when they are needed.
+ */
+public final class ClusterPace {
+    /** Heartbeats at this multiple of their interval still arrive well within the acceptable pause of each profile. */
+    public static final int SLOWDOWN = 4;
+
+    private static final String DETECTOR = "pekko.cluster.failure-detector";
+
+    /** The factor is in the detector's section, because a failure detector receives no other settings. */
+    public static final String SLOWDOWN_KEY = "muster-slowdown";
+
+    private static final String GOSSIP = "pekko.cluster.gossip-interval";
+    private static final String LEADER = "pekko.cluster.leader-actions-interval";
+    private static final String REAPER = "pekko.cluster.unreachable-nodes-reaper-interval";
+    private static final String HEARTBEAT = DETECTOR + ".heartbeat-interval";
+    private static final String WEAKLY_UP = "pekko.cluster.allow-weakly-up-members";
+    private static final String HANDSHAKE = "pekko.remote.artery.advanced.inject-handshake-interval";
+
+    /** The settings that {@link #slowDown} changes or relies on. */
+    public static final List<String> KEYS =
+            List.of(GOSSIP, LEADER, REAPER, HEARTBEAT, WEAKLY_UP, HANDSHAKE, DETECTOR + ".acceptable-heartbeat-pause");
+
+    private ClusterPace() {}
+
+    /** Returns a configuration in which the intervals of {@code config} apply only while membership changes. */
+    public static Config slowDown(Config config) {
+        Map<String, Object> values = new LinkedHashMap<>();
+        values.put(DETECTOR + "." + SLOWDOWN_KEY, SLOWDOWN);
+        for (String key : List.of(GOSSIP, LEADER, REAPER, HEARTBEAT)) {
+            values.put(key, config.getDuration(key).toMillis() * SLOWDOWN + " ms");
+        }
+        // Pekko measures this wait by counting the leader's ticks, which are its own and those of the pacer.
+        if (config.getString(WEAKLY_UP).matches("\\d.*")) { // It can also be on or off.
+            values.put(WEAKLY_UP, config.getDuration(WEAKLY_UP).toMillis() * (SLOWDOWN + 1) + " ms");
+        }
+        // ControlTransport repeats the handshake at once if a peer may have restarted.
+        values.put(HANDSHAKE, "30 s");
+        return ConfigFactory.parseMap(values).withFallback(config);
+    }
+
+    /** Returns the factor by which Pekko's intervals have been lengthened, or 1. */
+    static int readSlowdown(Config detectorSection) {
+        return detectorSection.hasPath(SLOWDOWN_KEY) ? detectorSection.getInt(SLOWDOWN_KEY) : 1;
+    }
+}
