@@ -11,7 +11,7 @@ final class RunningDemo implements AutoCloseable {
 
     RunningDemo(Path folder) throws Exception {
         cluster = new DemoCluster(
-                folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, DemoControls.NODE_FLAGS);
+                folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, () -> DemoControls.NODE_FLAGS);
         cluster.startInitialNodes();
         server = ControlServer.start(new DemoControls(cluster, System.out));
     }

@@ -13,6 +13,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +60,7 @@ public final class Demo {
     }
 
     private static int run(Path directory, DemoOptions options, long startNanos) throws Exception {
+        DemoClassArchive archive = new DemoClassArchive(directory.resolveSibling(directory.getFileName() + "-archive"));
         DemoStore store;
         try {
             store = DemoStore.open(options.store, directory, OUT);
@@ -65,7 +68,9 @@ public final class Demo {
             System.err.println("muster demo: " + e.getMessage());
             return 1;
         }
-        List<String> jvmFlags = options.isScript ? List.of() : DemoControls.NODE_FLAGS;
+        List<String> timingFlags = options.isScript ? List.of() : DemoControls.NODE_FLAGS;
+        Supplier<List<String>> jvmFlags = () -> Stream.concat(timingFlags.stream(), archive.nextNodeFlags().stream())
+                .toList();
         DemoCluster cluster = new DemoCluster(directory, DemoNetwork.open(options.network), store, jvmFlags);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "demo-end"));
         if (options.isScript) {
@@ -74,6 +79,7 @@ public final class Demo {
         try {
             OUT.println("  starting three nodes");
             cluster.startInitialNodes().forEach(node -> OUT.println("  " + node.describe()));
+            archive.createInBackground();
             return options.isScript ? runScriptedCheck(cluster, startNanos) : new Demo(cluster).runInteractively();
         } catch (IllegalStateException e) {
             System.err.println("muster demo: " + e.getMessage());

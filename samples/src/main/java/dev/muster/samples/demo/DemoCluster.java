@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The node processes of one demo. They all run on this machine and share one journal. Thread safe. */
@@ -33,7 +34,7 @@ final class DemoCluster implements AutoCloseable {
             .connectTimeout(Duration.ofSeconds(2))
             .build();
     private final List<DemoNodeProcess> nodes = new ArrayList<>();
-    private final List<String> jvmFlags;
+    private final Supplier<List<String>> jvmFlags;
     /** The node that was last started to form the cluster again, after all others had gone. */
     private @Nullable DemoNodeProcess founder;
 
@@ -45,11 +46,11 @@ final class DemoCluster implements AutoCloseable {
      * store.
      */
     DemoCluster(Path directory, DemoNetwork network, DemoStore store) {
-        this(directory, network, store, List.of());
+        this(directory, network, store, List::of);
     }
 
-    /** Creates an empty cluster whose nodes get additional JVM flags. */
-    DemoCluster(Path directory, DemoNetwork network, DemoStore store, List<String> jvmFlags) {
+    /** Creates an empty cluster whose nodes get additional JVM flags. The supplier is called once for each launch. */
+    DemoCluster(Path directory, DemoNetwork network, DemoStore store, Supplier<List<String>> jvmFlags) {
         this.jvmFlags = jvmFlags;
         this.directory = directory;
         this.network = network;
@@ -206,7 +207,7 @@ final class DemoCluster implements AutoCloseable {
         String port =
                 attachment.map(address -> Integer.toString(address.port())).orElse("0");
         List<String> flags = new ArrayList<>(store.jvmFlags());
-        flags.addAll(jvmFlags);
+        flags.addAll(jvmFlags.get());
         flags.add("-Dmuster.web-token-file=" + tokenFile());
         flags.add("-Dmuster.join-timeout=10m"); // The default is too short on a busy machine.
         attachment.map(DemoCluster::addressJvmFlags).ifPresent(flags::addAll);
