@@ -1,9 +1,13 @@
 package dev.muster.membership.swim;
 
+import dev.muster.membership.wire.Handshakes;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelection;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
@@ -27,7 +31,8 @@ final class ClusterPacer extends AbstractActorWithTimers {
         WAKE,
         GOSSIP,
         EXTRA_GOSSIP,
-        HEARTBEAT
+        HEARTBEAT,
+        HANDSHAKE
     }
 
     private final Cluster cluster;
@@ -36,11 +41,16 @@ final class ClusterPacer extends AbstractActorWithTimers {
     private final Duration heartbeatInterval;
     private final ActorSelection daemon = getContext().actorSelection(DAEMON);
     private final ActorSelection heartbeatSender = getContext().actorSelection(DAEMON + "/heartbeatSender");
+    private final Handshakes handshakes;
+    /** The addresses of current and former members. */
+    private final Set<Address> memberAddresses = new HashSet<>();
+
     private long restNanos;
 
     private ClusterPacer(Cluster cluster, SwimView view, int slowdown) {
         this.cluster = cluster;
         this.view = view;
+        this.handshakes = new Handshakes(cluster.system());
         this.gossipInterval =
                 Duration.ofNanos(cluster.settings().GossipInterval().toNanos() / slowdown);
         this.heartbeatInterval =
@@ -69,6 +79,7 @@ final class ClusterPacer extends AbstractActorWithTimers {
                 ClusterEvent.MemberEvent.class,
                 ClusterEvent.ReachabilityChanged.class,
                 ClusterEvent.SeenChanged.class);
+        getTimers().startTimerWithFixedDelay(Signal.HANDSHAKE, Signal.HANDSHAKE, Handshakes.USUAL_INTERVAL);
         wake();
     }
 
@@ -84,6 +95,7 @@ final class ClusterPacer extends AbstractActorWithTimers {
                 .matchEquals(Signal.HEARTBEAT, signal -> tickHeartbeats())
                 .matchEquals(
                         Signal.EXTRA_GOSSIP, signal -> tell(daemon, InternalClusterAction.GossipSpeedupTick$.MODULE$))
+                .matchEquals(Signal.HANDSHAKE, signal -> repeatHandshakesWithOutsiders())
                 .matchAny(change -> wake())
                 .build();
     }
@@ -98,7 +110,8 @@ final class ClusterPacer extends AbstractActorWithTimers {
 
     private void tickDaemon() {
         if (cluster.isTerminated() || (System.nanoTime() - restNanos >= 0 && isSettled())) {
-            getTimers().cancelAll();
+            getTimers().cancel(Signal.GOSSIP);
+            getTimers().cancel(Signal.HEARTBEAT);
             return;
         }
         tell(daemon, InternalClusterAction.ReapUnreachableTick$.MODULE$);
@@ -112,6 +125,14 @@ final class ClusterPacer extends AbstractActorWithTimers {
         if (cluster.state().members().size() > 1) { // The sender exists only while this node is a member.
             tell(heartbeatSender, ClusterHeartbeatSender.HeartbeatTick$.MODULE$);
         }
+    }
+
+    /** SWIM notices the restart of a member, but not that of another actor system to which the application sends. */
+    private void repeatHandshakesWithOutsiders() {
+        Set<Address> peers = handshakes.peers();
+        cluster.state().getMembers().forEach(member -> memberAddresses.add(member.address()));
+        memberAddresses.retainAll(peers);
+        peers.stream().filter(peer -> !memberAddresses.contains(peer)).forEach(handshakes::repeatIfInUse);
     }
 
     private void tell(ActorSelection receiver, Object tick) {

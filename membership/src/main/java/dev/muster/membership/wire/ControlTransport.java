@@ -13,12 +13,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.RootActorPath;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.remote.RemoteActorRefProvider;
-import org.apache.pekko.remote.UniqueAddress;
-import org.apache.pekko.remote.artery.ArteryTransport;
-import org.apache.pekko.remote.artery.Association;
-import org.apache.pekko.remote.artery.OutboundHandshake;
-import scala.Option;
 
 /**
  * Sends frames between system actors with the same name on different nodes, over Artery's control stream. Frames can be
@@ -33,6 +27,7 @@ public final class ControlTransport {
     private final Address selfAddress;
     private final List<String> path;
     private final FrameCounters counters;
+    private final Handshakes handshakes;
 
     /** Creates a transport that sends to {@code /system/<actorName>} on other nodes. */
     public ControlTransport(ExtendedActorSystem system, String actorName) {
@@ -48,6 +43,7 @@ public final class ControlTransport {
         this.selfAddress = system.provider().getDefaultAddress();
         this.path = List.copyOf(path);
         this.counters = new FrameCounters(name);
+        this.handshakes = new Handshakes(system);
     }
 
     /**
@@ -64,31 +60,9 @@ public final class ControlTransport {
             return;
         }
         counters.recordSent();
-        repeatHandshakeIfNeeded(to, mayHaveRestarted);
+        handshakes.repeatIfInDoubt(addressOf(to), to.uid(), mayHaveRestarted);
         ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
-    }
-
-    /**
-     * A restarted process drops this node's messages until it gets a handshake, which Artery repeats only once per
-     * {@code inject-handshake-interval}. Artery itself retries the first handshake with an address.
-     */
-    private void repeatHandshakeIfNeeded(NodeId to, boolean mayHaveRestarted) {
-        Address address = addressOf(to);
-        if (system.provider() instanceof RemoteActorRefProvider provider
-                && provider.transport() instanceof ArteryTransport artery
-                && !artery.isShutdown()
-                && !address.equals(selfAddress)) {
-            try {
-                Association association = artery.association(address);
-                Option<UniqueAddress> peer = association.associationState().uniqueRemoteAddress();
-                if (peer.isDefined() && (mayHaveRestarted || peer.get().uid() != to.uid())) {
-                    association.sendControl(new OutboundHandshake.HandshakeReq(artery.localAddress(), address));
-                }
-            } catch (RuntimeException streamStopped) {
-                // Artery is stopping, or is restarting the stream, which then begins with a handshake.
-            }
-        }
     }
 
     /** Returns the Pekko address of {@code node}. */

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.ControlFrame;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelectionMessage;
 import org.apache.pekko.actor.ActorSystem;
@@ -64,6 +66,24 @@ class ClusterPacerTest {
 
         nodes.await(() -> SwimExtension.get(restarted).health().find(survivor).isPresent());
         assertThat(PlainNodes.nodeOf(restarted)).isNotEqualTo(crashed);
+    }
+
+    @Test
+    void an_actor_system_outside_the_cluster_is_reached_again_after_its_restart() throws Exception {
+        ActorSystem member = nodes.startCluster(1, PACED).get(0);
+        ActorSystem outsider = nodes.start("");
+        int port = PlainNodes.nodeOf(outsider).port();
+        BooleanSupplier isReached = () -> member.actorSelection("pekko://plain@127.0.0.1:" + port + "/user")
+                .resolveOne(Duration.ofMillis(300))
+                .handle((actor, failure) -> failure == null)
+                .toCompletableFuture()
+                .join();
+        nodes.await(isReached);
+
+        PlainNodes.kill(outsider);
+        nodes.start("pekko.remote.artery.canonical.port = " + port);
+
+        nodes.await(isReached);
     }
 
     /** Waits until SWIM has sent 60 frames, which takes about two seconds, and Pekko Cluster none in between. */

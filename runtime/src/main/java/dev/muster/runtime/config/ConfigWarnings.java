@@ -1,7 +1,6 @@
 package dev.muster.runtime.config;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigValueType;
 import dev.muster.membership.address.HostName;
 import dev.muster.persistence.cassandra.DriverVariables;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
@@ -12,7 +11,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
@@ -168,32 +169,35 @@ public final class ConfigWarnings {
 
     /** Returns a warning for each Pekko setting of the builder or the application that has been overridden. */
     public static List<String> forOverriddenPekkoSettings(Config builder, Config application, Config effective) {
-        SortedMap<String, String> reasons = new TreeMap<>();
-        for (String key : findOverridden(builder, effective)) {
-            reasons.put(
-                    key, "the node and application.conf take precedence over the builder; move it to application.conf");
-        }
-        Config configured = application.resolveWith(effective); // application.conf may refer to keys from other sources
-        for (String key : findOverridden(configured, effective)) {
-            // A list also differs if application.conf has only appended to it.
-            if (configured.getValue(key).valueType() != ConfigValueType.LIST
-                    || MUSTER_KEY_BY_PEKKO_KEY.containsKey(key)) {
-                reasons.put(key, "the node overrides it; remove it");
+        Config configured = application.withFallback(effective).resolve(); // It may refer to keys from other sources.
+        SortedSet<String> keys = new TreeSet<>(MUSTER_KEY_BY_PEKKO_KEY.keySet());
+        effective.withOnlyPath("pekko").entrySet().forEach(entry -> keys.add(entry.getKey()));
+        List<String> warnings = new ArrayList<>();
+        for (String key : keys) {
+            String musterKey = MUSTER_KEY_BY_PEKKO_KEY.get(key);
+            String start = "The setting " + key + " has no effect, because ";
+            if (musterKey != null || NodeConfig.isFixed(effective.getValue(key))) {
+                if (isOverridden(builder, effective, key) || isOverridden(configured, effective, key)) {
+                    warnings.add(
+                            start + "the node overrides it; " + (musterKey == null ? "remove it" : "set " + musterKey));
+                }
+            } else if (isOverridden(builder, effective, key) && !isAppendedTo(builder, effective, key)) {
+                warnings.add(
+                        start
+                                + "the node and application.conf take precedence over the builder; move it to application.conf");
             }
         }
-        MUSTER_KEY_BY_PEKKO_KEY.forEach(
-                (key, musterKey) -> reasons.replace(key, "the node overrides it; set " + musterKey));
-        return reasons.entrySet().stream()
-                .map(entry -> "The setting " + entry.getKey() + " has no effect, because " + entry.getValue())
-                .toList();
+        return warnings;
     }
 
-    private static List<String> findOverridden(Config source, Config effective) {
-        return source.withOnlyPath("pekko").entrySet().stream()
-                .map(Map.Entry::getKey)
-                .filter(key ->
-                        !effective.hasPath(key) || !valueAsString(source, key).equals(valueAsString(effective, key)))
-                .toList();
+    private static boolean isOverridden(Config source, Config effective, String key) {
+        return source.hasPath(key) && !valueAsString(source, key).equals(valueAsString(effective, key));
+    }
+
+    private static boolean isAppendedTo(Config source, Config effective, String key) {
+        return source.getAnyRef(key) instanceof List<?> given
+                && effective.getAnyRef(key) instanceof List<?> result
+                && result.containsAll(given);
     }
 
     private static String valueAsString(Config config, String key) {
@@ -201,7 +205,7 @@ public final class ConfigWarnings {
         return switch (text) {
             case "on", "yes" -> "true";
             case "off", "no" -> "false";
-            default -> text;
+            default -> text.endsWith(" ms") ? text.substring(0, text.length() - " ms".length()) : text;
         };
     }
 

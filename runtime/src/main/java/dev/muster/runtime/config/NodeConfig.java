@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigOrigin;
+import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
@@ -52,6 +53,7 @@ public final class NodeConfig {
      */
     private static final String CASSANDRA_DRIVER = "datastax-java-driver";
 
+    private static final String FIXED_ORIGIN = "the node's settings";
     private static final String PROFILE_ORIGIN = "muster.profile";
     private static final String ROLES = "pekko.cluster.roles";
 
@@ -106,7 +108,7 @@ public final class NodeConfig {
         if (tls != null) {
             required.putAll(tlsSettings(tls));
         }
-        Config unpaced = ConfigFactory.parseMap(required)
+        Config unpaced = ConfigFactory.parseMap(required, FIXED_ORIGIN)
                 .withValue(CASSANDRA_DRIVER, merged.getValue(CASSANDRA_DRIVER))
                 .withFallback(application.withoutPath("muster")) // merged has these keys in normalized form
                 .withFallback(loggerSettings(application, merged))
@@ -119,6 +121,11 @@ public final class NodeConfig {
         return DirectConnections.areDirect(config)
                 ? config
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
+    }
+
+    /** Returns whether a value of the built configuration is one that the application cannot override. */
+    static boolean isFixed(ConfigValue value) {
+        return value.origin().description().equals(FIXED_ORIGIN);
     }
 
     /** An application that sets any of these timings gets all of them exactly as they are configured. */

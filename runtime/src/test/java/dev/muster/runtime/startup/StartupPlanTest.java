@@ -138,6 +138,7 @@ class StartupPlanTest {
                 .containsExactly(
                         "The setting pekko.cluster.seed-nodes has no effect, because the node "
                                 + "overrides it; set muster.seeds",
+                        "The setting pekko.remote.artery.bind.port has no effect, because the node overrides it; set muster.bind-port",
                         "The setting pekko.remote.artery.canonical.port has no effect, because the "
                                 + "node overrides it; set muster.port");
     }
@@ -174,6 +175,23 @@ class StartupPlanTest {
                 .singleElement()
                 .asString()
                 .contains("pekko.actor.allow-java-serialization", "remove it");
+    }
+
+    @Test
+    void accepts_optional_overrides_and_appended_lists_without_a_warning() {
+        Config application = ConfigFactory.parseString("""
+                shop.url = a
+                shop.url = ${?SHOP_URL}
+                pekko.loglevel = DEBUG
+                pekko.loglevel = ${?SHOP_LOG_LEVEL}
+                pekko.extensions += shop.Extension
+                """);
+
+        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
+                        ConfigFactory.empty(),
+                        application,
+                        plan("muster.port", "7356").config()))
+                .isEmpty();
     }
 
     private static StartupPlan plan(String key, String value) {

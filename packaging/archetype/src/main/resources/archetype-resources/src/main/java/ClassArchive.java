@@ -6,13 +6,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
  * Writes a class data sharing archive beside the jar, from which a node starts faster. The archive is valid only for
- * that jar and for the JDK that runs this class.
+ * that jar and for the JDK that runs this class. Arguments are the JVM options for the collector and the heap.
  */
 public final class ClassArchive {
     private ClassArchive() {}
@@ -29,8 +30,11 @@ public final class ClassArchive {
             Files.createFile(work.resolve("empty.conf"));
             runJava(work, "-XX:DumpLoadedClassList=classes", "-XX:TieredStopAtLevel=1", "-Dconfig.file=empty.conf",
                     "-cp", jar, Training.class.getName());
-            runJava(work, "-Xshare:dump", "-XX:SharedClassListFile=classes", "-XX:SharedArchiveFile=new.jsa",
-                    "-XX:+UseG1GC", "-Xmx512m", "-cp", jar);
+            List<String> dump = new ArrayList<>(
+                    arguments.length > 0 ? List.of(arguments) : List.of("-XX:+UseG1GC", "-Xmx512m"));
+            dump.addAll(List.of(
+                    "-Xshare:dump", "-XX:SharedClassListFile=classes", "-XX:SharedArchiveFile=new.jsa", "-cp", jar));
+            runJava(work, dump.toArray(String[]::new));
             // A truncated archive can crash the JVM, so only a complete one gets the final name.
             Files.move(work.resolve("new.jsa"), archive, StandardCopyOption.ATOMIC_MOVE);
             System.out.println("Wrote " + archive);
@@ -60,6 +64,10 @@ public final class ClassArchive {
      */
     static final class Training {
         public static void main(String[] arguments) throws IOException {
+            if (Training.class.getResource("/org/sqlite/JDBC.class") == null) {
+                Node.named("training").port(0).start().close(); // Any other store would need a server.
+                return;
+            }
             try (Node node = Node.named("training")
                     .port(0)
                     .entity(Counter.class, Counter::new)
