@@ -10,6 +10,7 @@ import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,6 +34,23 @@ class EarlySignalsTest {
                 results.add(plan.approvers());
                 return nothing();
             });
+        }
+    }
+
+    @Test
+    void equal_signals_whose_reminders_are_due_together_are_all_kept() {
+        List<String> results = new ArrayList<>();
+        try (ApplicationKit app =
+                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
+            EntityRef<Payment> payment = app.entity(Payment.class, "p");
+            payment.await(Payment.start(new Payment.Plan(true, "")));
+            for (int count = 0; count < 3; count++) {
+                payment.await(new Payment.Approve("a"));
+            }
+
+            app.advance(Duration.ofHours(2));
+
+            assertThat(results).containsOnly("aaa");
         }
     }
 

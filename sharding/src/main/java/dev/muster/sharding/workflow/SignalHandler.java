@@ -109,7 +109,7 @@ final class SignalHandler<P> {
         boolean isStillNeeded =
                 (saga.canContinue() || progress.phase() == SagaPhase.RUNNING) && !saga.isCompletedForGood(step.name());
         return Stream.concat(Stream.of(WorkflowSignals.nameForStep(step.name())), saga.flow().earlySignals().stream())
-                .filter(name -> isStillNeeded && context.signals().isRedelivery(name, signal, context.nowMillis()))
+                .filter(name -> isStillNeeded && context.signals().isRedelivery(name))
                 .findFirst()
                 .orElse(null);
     }

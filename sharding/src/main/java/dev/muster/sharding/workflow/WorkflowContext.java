@@ -4,9 +4,9 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -44,13 +44,13 @@ final class WorkflowContext<P> {
             WorkflowHost<?, P> host,
             WorkflowDefinition<P> definition,
             TypeProtocol protocol,
-            Supplier<@Nullable Reminders> reminders) {
+            Supplier<@Nullable DeliveryTracker> tracker) {
         this.behavior = behavior;
         this.host = host;
         this.definition = definition;
         this.name = new EntityName(protocol.name(), behavior.id());
         this.invoker = new StepInvoker(name, protocol);
-        this.signals = new WorkflowSignals(protocol, reminders);
+        this.signals = new WorkflowSignals(protocol, tracker);
     }
 
     EntityBehavior behavior() {

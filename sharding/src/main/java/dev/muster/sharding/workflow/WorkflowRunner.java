@@ -10,11 +10,11 @@ import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.TaggedReplyHandler;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryState;
-import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.spi.RepairPreview;
@@ -72,8 +72,8 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
-        context = new WorkflowContext<>(behavior, host, definition, protocol, reminders);
+    public void attach(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker> tracker) {
+        context = new WorkflowContext<>(behavior, host, definition, protocol, tracker);
     }
 
     private WorkflowContext<P> context() {

@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * type, because several steps may wait for that type. A further signal of that type is named after one of those
  * steps, where an older version finds it, but serves whichever comes next.
  */
-record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
+record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker> tracker) {
     private static final String STEP_PREFIX = WorkflowType.REMINDER_PREFIX + "signal ";
     private static final String TYPE_PREFIX = WorkflowType.REMINDER_PREFIX + "signal-type ";
     private static final long MIN_REDELIVERY_MILLIS = 10_000;
@@ -70,7 +71,7 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
     }
 
     boolean contains(String name) {
-        Reminders stored = reminders.get();
+        Reminders stored = reminders();
         return stored != null && stored.contains(name);
     }
 
@@ -113,14 +114,9 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
      * Returns whether an incoming signal is the stored one being delivered by its reminder, rather than a second signal
      * from a sender.
      */
-    boolean isRedelivery(String name, Object signal, long nowMillis) {
-        try {
-            return contains(name)
-                    && findReminder(name).dueMillis() <= nowMillis
-                    && protocol.encodeRequest(read(name)).equals(protocol.encodeRequest(signal));
-        } catch (RuntimeException unreadable) {
-            return false;
-        }
+    boolean isRedelivery(String name) {
+        DeliveryTracker current = tracker.get();
+        return current != null && current.isFiring(name);
     }
 
     void store(Persisted<?> write, String name, Request<?, ?> signal, long waitedMillis) {
@@ -130,7 +126,7 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
 
     /** Deletes the stored signals that have been used, and those of steps that will not run anymore. */
     void deleteObsolete(Persisted<?> write, Saga saga, Set<String> used) {
-        Reminders stored = reminders.get();
+        Reminders stored = reminders();
         if (stored == null) {
             return;
         }
@@ -148,8 +144,13 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable Reminders> remi
         }
     }
 
+    private @Nullable Reminders reminders() {
+        DeliveryTracker current = tracker.get();
+        return current == null ? null : current.reminders();
+    }
+
     private Reminder findReminder(String name) {
-        Reminders stored = reminders.get();
+        Reminders stored = reminders();
         if (stored != null) {
             for (Reminder reminder : stored.all()) {
                 if (reminder.name().equals(name)) {

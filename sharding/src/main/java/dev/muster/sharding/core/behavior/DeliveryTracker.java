@@ -116,6 +116,11 @@ public final class DeliveryTracker {
         currentInput = due;
     }
 
+    /** Returns whether the reminder with this name is the current input. */
+    public boolean isFiring(String name) {
+        return currentInput instanceof Reminder due && due.name().equals(name);
+    }
+
     /** Makes the next write store a reply whose handler has to wait. */
     public void beginDeferredReply(DeferredOutboxReply deferred) {
         currentInput = deferred;

@@ -4,7 +4,6 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
 import java.util.Arrays;
@@ -136,9 +135,9 @@ public final class HandlerRegistry {
     }
 
     /** See {@link TaggedReplyHandler#attach}. Does nothing unless the entity is a workflow. */
-    public void attachTaggedReplyHandler(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders) {
+    public void attachTaggedReplyHandler(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker> tracker) {
         if (responseHandlers != null && responseHandlers.tagged != null) {
-            responseHandlers.tagged.attach(protocol, reminders);
+            responseHandlers.tagged.attach(protocol, tracker);
         }
     }
 

@@ -2,7 +2,6 @@ package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.util.List;
@@ -17,9 +16,9 @@ public interface TaggedReplyHandler {
     /**
      * Called by the host once, before recovery.
      *
-     * @param reminders returns the entity's stored reminders, or null if it never had any
+     * @param tracker returns the tracker of the entity's delivery state, or null if it never had any
      */
-    void attach(TypeProtocol protocol, Supplier<@Nullable Reminders> reminders);
+    void attach(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker> tracker);
 
     /**
      * Checks that this release recognizes the tag.

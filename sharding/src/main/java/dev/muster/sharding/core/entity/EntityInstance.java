@@ -45,8 +45,7 @@ public final class EntityInstance implements EntityStorage.Instance {
         if (topicLog != null) {
             topicLog.chargeTo(mailbox.entities().budget());
         }
-        behavior.handlers()
-                .attachTaggedReplyHandler(typeContext().protocol(), () -> tracker == null ? null : tracker.reminders());
+        behavior.handlers().attachTaggedReplyHandler(typeContext().protocol(), this::trackerIfPresent);
     }
 
     public EntityMailbox mailbox() {

@@ -73,9 +73,11 @@ final class ReminderSchedule {
     private void fire(Reminder due) {
         Turn turn = new ReminderTurn(due);
         List<BehaviorOutput> outputs;
+        tracker.beginReminder(due);
         try {
             outputs = runHandler(turn, due);
         } catch (Throwable unreadable) { // A request's constructor and an upcast are user code.
+            tracker.clearCurrentInput();
             turn.endObservation(Result.REFUSED, null);
             LOG.warn(
                     "{} failed to decode its reminder [{}] and will retry later: [{}]",
@@ -85,7 +87,6 @@ final class ReminderSchedule {
             postpone(due, UNREADABLE_RETRY_DELAY, unreadable);
             return;
         }
-        tracker.beginReminder(due);
         turn.perform(outputs);
     }
 
