@@ -14,6 +14,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +45,8 @@ class FailingNeighborsTest {
 
         record SaveInThenReply() implements Request<Tally, Boolean> {}
 
+        record SaveOnOtherThread() implements Request<Tally, Void> {}
+
         record Clear() implements Request<Tally, Void> {}
 
         record Wait() implements Request<Tally, Void> {}
@@ -62,6 +65,7 @@ class FailingNeighborsTest {
                     request ->
                             save(List.of(1)).thenRun(state -> save(List.of(2))).thenDone());
             on(SaveInThenReply.class, request -> save(List.of(1)).thenReply(state -> forget() != null));
+            on(SaveOnOtherThread.class, request -> CompletableFuture.supplyAsync(() -> save(List.of(1)).thenDone(), task -> new Thread(task).start()).join());
             on(Clear.class, request -> clear);
             on(Wait.class, request -> replyLater(new Waiting<Void>()));
         }
@@ -157,6 +161,13 @@ class FailingNeighborsTest {
                         AskTimeout.class,
                         timeout -> assertThat(timeout.timeout())
                                 .isBetween(Duration.ofSeconds(29), Duration.ofSeconds(30)));
+    }
+
+    @Test
+    void a_handler_can_return_a_write_that_another_thread_has_created_for_it() {
+        tally.await(new Tally.SaveOnOtherThread());
+
+        assertThat(tally.await(new Tally.Get())).containsExactly(1);
     }
 
     private void tell(String number) {

@@ -626,10 +626,10 @@ public final class EntityBehavior {
     /**
      * Records that the entity's code has created a write. A constructor may create one for its handlers to return.
      *
-     * @throws IllegalStateException if any other code than a handler has done so, because nothing would perform it
+     * @throws IllegalStateException if no handler is running, because nothing would perform the write
      */
     void markWriteStarted() {
-        if (environment != null && !sideEffects.isInHandler(environment.currentThread())) {
+        if (environment != null && !sideEffects.isHandlerRunning()) {
             throw new IllegalStateException(
                     handlers.typeName() + " [" + id
                             + "] called persist(...), save(...) or forget() outside a handler, so"

@@ -85,8 +85,9 @@ public final class SideEffectCollector {
         return runningThread == callingThread;
     }
 
-    boolean isInHandler(Object callingThread) {
-        return runningThread == callingThread && isHandlerRunning;
+    /** The result is also current on a thread that the handler has passed work to and is waiting for. */
+    boolean isHandlerRunning() {
+        return isHandlerRunning;
     }
 
     /** Records the queue in which the current request waits for its reply. */
