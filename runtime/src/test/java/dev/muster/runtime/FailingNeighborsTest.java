@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FailingNeighborsTest {
     private static final Duration BACKOFF = Duration.ofSeconds(5);
     private static final AtomicInteger LOADS = new AtomicInteger();
+    private static final AtomicInteger SUBSCRIPTIONS = new AtomicInteger();
 
     private final ApplicationKit app = ApplicationKit.of(
             Node.named("tally")
@@ -47,6 +48,8 @@ class FailingNeighborsTest {
 
         record SaveOnOtherThread() implements Request<Tally, Void> {}
 
+        record Subscribe() implements Request<Tally, Void> {}
+
         record Clear() implements Request<Tally, Void> {}
 
         record Wait() implements Request<Tally, Void> {}
@@ -65,7 +68,17 @@ class FailingNeighborsTest {
                     request ->
                             save(List.of(1)).thenRun(state -> save(List.of(2))).thenDone());
             on(SaveInThenReply.class, request -> save(List.of(1)).thenReply(state -> forget() != null));
-            on(SaveOnOtherThread.class, request -> CompletableFuture.supplyAsync(() -> save(List.of(1)).thenDone(), task -> new Thread(task).start()).join());
+            on(
+                    SaveOnOtherThread.class,
+                    request -> CompletableFuture.supplyAsync(
+                                    () -> save(List.of(1)).thenDone(), task -> new Thread(task).start())
+                            .join());
+            on(Subscribe.class, request -> {
+                for (int count = 0; count < 3; count++) {
+                    entity(Tally.class, "subscriber").tell(new Add("n/a"));
+                }
+                return done();
+            });
             on(Clear.class, request -> clear);
             on(Wait.class, request -> replyLater(new Waiting<Void>()));
         }
@@ -74,6 +87,9 @@ class FailingNeighborsTest {
         protected void onActivate() {
             if (id().equals("eager")) {
                 save(List.of(1));
+            } else if (id().equals("subscriber")) {
+                SUBSCRIPTIONS.incrementAndGet();
+                entity(Tally.class, "publisher").tell(new Subscribe());
             } else if (id().equals("loading")) {
                 LOADS.incrementAndGet();
                 self().tell(new Add("n/a"));
@@ -132,6 +148,17 @@ class FailingNeighborsTest {
         app.advance(Duration.ofHours(1));
 
         assertThat(LOADS.get()).isBetween(10, 20);
+    }
+
+    @Test
+    void restarts_that_cause_failing_tells_from_another_entity_return_to_the_pace_of_the_backoff() {
+        app.entity(Tally.class, "subscriber").tell(new Tally.Add("n/a"));
+        app.advance(Duration.ofHours(1));
+        SUBSCRIPTIONS.set(0);
+
+        app.advance(Duration.ofMinutes(20));
+
+        assertThat(SUBSCRIPTIONS.get()).isBetween(1, 3);
     }
 
     @Test

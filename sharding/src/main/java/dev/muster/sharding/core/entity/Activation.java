@@ -484,7 +484,9 @@ public final class Activation extends EntityMailbox {
     private void refuseDuringBackoff(@Nullable Object message) {
         if (message instanceof FeatureInput command) {
             command.refuse("the entity is in restart backoff after repeated failures; try again");
-        } else if (message instanceof RequestDelivery tell && tell.replyTo().isOneWay()) {
+        } else if (message instanceof RequestDelivery tell
+                && tell.replyTo().isOneWay()
+                && entities().restartTracker().failureStreak(entityId()).keepsTells()) {
             if (!(tell.replyTo() instanceof ActivationTell)) {
                 getOrCreateQueue().stashDuringBackoff(tell);
             }

@@ -19,6 +19,8 @@ public record FailureStreak(int count, long restartAtNanos) {
     /** The streak of an entity that has not failed. */
     public static final FailureStreak NONE = new FailureStreak(0, 0);
 
+    private static final int MAX_FAILURES_TO_KEEP_TELLS = 1000;
+
     /**
      * Returns the streak after another failure. The first failure allows an immediate restart, and later ones impose a
      * backoff.
@@ -32,6 +34,14 @@ public record FailureStreak(int count, long restartAtNanos) {
 
     public boolean canRestart(long nowNanos) {
         return count == 0 || nowNanos - restartAtNanos >= 0;
+    }
+
+    /**
+     * Returns whether tells may wait for the backoff. Each one that fails causes a restart without a further backoff,
+     * and a restart can cause more tells, so an entity that never succeeds has to stop collecting them.
+     */
+    boolean keepsTells() {
+        return count < MAX_FAILURES_TO_KEEP_TELLS;
     }
 
     /** Returns whether the last restart was so long ago that the next failure starts a new streak. */
