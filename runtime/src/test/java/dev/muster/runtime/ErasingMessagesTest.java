@@ -36,15 +36,21 @@ class ErasingMessagesTest {
 
         record AwaitClose() implements Request<Account, Integer> {}
 
+        record AwaitChange() implements Request<Account, Integer> {}
+
         private final Waiting<Integer> closing = new Waiting<>();
+        private Waiting<Integer> nextChange = new Waiting<>();
 
         Account(List<Integer> erased) {
             super(0);
             on(AwaitClose.class, await -> replyLater(closing));
+            on(AwaitChange.class, await -> replyLater(nextChange));
             on(Open.class, open -> save(7).thenDone());
             on(Close.class, close -> forget().thenRun(erased::add).thenReply(balance -> balance));
             on(Drop.class, drop -> {
                 closing.replyAll(state());
+                nextChange.replyAll(state());
+                nextChange = new Waiting<>();
                 return forget().thenRun(erased::add).thenDone();
             });
             on(Cancel.class, cancel -> forget().thenRun(balance -> {}).thenDone());
@@ -195,6 +201,19 @@ class ErasingMessagesTest {
     void a_parked_ask_gets_the_reply_of_the_erasing_handler() {
         account.await(new Account.Open());
         CompletionStage<Integer> balance = account.ask(new Account.AwaitClose());
+        app.advance(Duration.ofMillis(100));
+
+        bank.await(new Bank.Send("drop"));
+
+        assertThat(app.await(balance)).isEqualTo(7);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void a_parked_request_gets_its_reply_although_the_erasing_handler_drops_the_queue(boolean hasKey) {
+        account.await(new Account.Open());
+        Account.AwaitChange request = new Account.AwaitChange();
+        CompletionStage<Integer> balance = hasKey ? account.once("k").ask(request) : account.ask(request);
         app.advance(Duration.ofMillis(100));
 
         bank.await(new Bank.Send("drop"));

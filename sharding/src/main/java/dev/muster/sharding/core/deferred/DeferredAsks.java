@@ -10,8 +10,10 @@ import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,11 @@ final class DeferredAsks {
         }
     }
 
+    /** Returns an action for each unsent reply, which sends it unless its request has got another one by then. */
+    Stream<Runnable> copyUnsentReplies() {
+        return pending.stream().filter(request -> request.hasReply).map(DeferredRequest::copyReply);
+    }
+
     /** Returns whether a handler has given a reply that is waiting for its commit. */
     boolean hasUnsentReplies() {
         return unsentCount > 0;
@@ -85,6 +92,8 @@ final class DeferredAsks {
         private final Class<?> requestType;
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
+
+        private @Nullable Consumer<RequestDelivery> lastReply;
 
         DeferredRequest(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
             this.queue = queue;
@@ -123,9 +132,19 @@ final class DeferredAsks {
             return delivery.replyTo().isFinished() || delivery.replyTo().remainingMillis() == 0;
         }
 
+        Runnable copyReply() {
+            Consumer<RequestDelivery> sendReply = Objects.requireNonNull(lastReply);
+            return () -> {
+                if (!hasReply && pending.remove(this)) {
+                    sendReply.accept(delivery);
+                }
+            };
+        }
+
         private void complete(Consumer<RequestDelivery> sendReply) {
             unsentCount += !hasReply && pending.contains(this) ? 1 : 0;
             hasReply = true;
+            lastReply = sendReply;
             Runnable sendAction = () -> {
                 if (pending.remove(this)) {
                     unsentCount--;

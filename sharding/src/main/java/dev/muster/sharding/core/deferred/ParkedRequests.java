@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -225,6 +226,11 @@ final class ParkedRequests {
         }
     }
 
+    /** Returns an action for each unreleased reply, which sends it unless its request has got another one by then. */
+    Stream<Runnable> copyUnsentReplies() {
+        return answered.stream().filter(parked -> !parked.isReleased).map(Parked::copyReply);
+    }
+
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
     void onEffectsDiscarded(@Nullable Object input) {
         answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
@@ -382,6 +388,16 @@ final class ParkedRequests {
          */
         boolean canBeHandledAnew() {
             return !isCallRunning() && (isRewritten || isLongAgo(requeuedNanos));
+        }
+
+        Runnable copyReply() {
+            EncodedReply reply = encodeReply();
+            return () -> {
+                if (requeued.containsKey(this)) {
+                    setReply(null, reply);
+                    sendReply();
+                }
+            };
         }
 
         void failForGood(EncodedReply failure) {
