@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EarlySignalsTest {
     static final class Payment extends Workflow<Payment, Payment.Plan> {
-        record Plan(boolean needsFirst, String approvers) {}
+        record Plan(String skipped, String approvers) {}
 
         record Approve(String by) implements Request<Payment, Void> {}
 
@@ -27,8 +27,8 @@ class EarlySignalsTest {
                                 name,
                                 signal(Approve.class)
                                         .keep((plan, approve) ->
-                                                new Plan(plan.needsFirst(), plan.approvers() + approve.by())))
-                        .when(plan -> plan.needsFirst() || !name.equals("first"));
+                                                new Plan(plan.skipped(), plan.approvers() + approve.by())))
+                        .when(plan -> !name.equals(plan.skipped()));
             }
             step("pay", plan -> {
                 results.add(plan.approvers());
@@ -43,7 +43,7 @@ class EarlySignalsTest {
         try (ApplicationKit app =
                 ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
             EntityRef<Payment> payment = app.entity(Payment.class, "p");
-            payment.await(Payment.start(new Payment.Plan(true, "")));
+            payment.await(Payment.start(new Payment.Plan("none", "")));
             for (int count = 0; count < 3; count++) {
                 payment.await(new Payment.Approve("a"));
             }
@@ -55,13 +55,13 @@ class EarlySignalsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void each_step_that_waits_for_a_type_holds_one_signal_and_they_are_used_in_order(boolean needsFirst) {
+    @ValueSource(strings = {"none", "first", "second", "third"})
+    void each_step_that_waits_for_a_type_holds_one_signal_and_they_are_used_in_order(String skipped) {
         List<String> results = new ArrayList<>();
         try (ApplicationKit app =
                 ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
             EntityRef<Payment> payment = app.entity(Payment.class, "p");
-            payment.await(Payment.start(new Payment.Plan(needsFirst, "")));
+            payment.await(Payment.start(new Payment.Plan(skipped, "")));
             for (String approver : List.of("a", "b", "c")) {
                 payment.await(new Payment.Approve(approver));
             }
@@ -70,7 +70,7 @@ class EarlySignalsTest {
             app.restart();
             app.advance(Duration.ofHours(2));
 
-            assertThat(results).containsOnly(needsFirst ? "abc" : "ab");
+            assertThat(results).containsOnly(skipped.equals("none") ? "abc" : "ab");
         }
     }
 }

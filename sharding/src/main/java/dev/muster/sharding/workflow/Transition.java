@@ -485,7 +485,10 @@ final class Transition<P> {
         if (action instanceof StepAction.Nothing) {
             completeWithoutResult(run);
         } else if (action instanceof StepAction.ConditionFalse) {
-            usedSignals.add(WorkflowSignals.nameForStep(progress.step()));
+            String ownSignal = WorkflowSignals.nameForStep(progress.step());
+            if (!saga.flow().earlySignals().contains(ownSignal)) { // A shared signal only borrows the step's name.
+                usedSignals.add(ownSignal);
+            }
             saga.onConditionFalse(nowMillis);
         } else if (action instanceof StepAction.Choice choice && !progress.isUnclear()) {
             saga.onChoice(choice.target(), nowMillis);
