@@ -34,6 +34,8 @@ class ErasingMessagesTest {
 
         record Cancel() implements Request<Account, Void> {}
 
+        record CancelLater() implements Request<Account, Void> {}
+
         record AwaitClose() implements Request<Account, Integer> {}
 
         record AwaitChange() implements Request<Account, Integer> {}
@@ -53,6 +55,9 @@ class ErasingMessagesTest {
                 nextChange = new Waiting<>();
                 return forget().thenRun(erased::add).thenDone();
             });
+            on(
+                    CancelLater.class,
+                    cancel -> save(state()).thenSend(self(), new Cancel()).thenDone());
             on(Cancel.class, cancel -> forget().thenRun(balance -> {}).thenDone());
             on(Charge.class, charge -> {
                 pipe(new CompletableFuture<Boolean>(), paid -> new Open());
@@ -219,6 +224,18 @@ class ErasingMessagesTest {
         bank.await(new Bank.Send("drop"));
 
         assertThat(app.await(balance)).isEqualTo(7);
+    }
+
+    @Test
+    void an_erasing_message_to_itself_does_not_deadlock_with_one_that_is_being_confirmed() {
+        for (int delayMillis = 0; delayMillis < 30; delayMillis++) {
+            bank.tell(new Bank.Send("drop"));
+            app.advance(Duration.ofMillis(delayMillis));
+            account.tell(new Account.CancelLater());
+            app.advance(Duration.ofSeconds(30));
+        }
+
+        assertThat(bank.await(new Bank.Get())).isEqualTo("dropped".repeat(30));
     }
 
     @Test

@@ -317,11 +317,15 @@ public final class DeliveryTracker {
 
     /**
      * Returns whether the erasure requested by the current message is deadlocked, because it waits for itself through
-     * other entities.
+     * other entities. A message to itself also waits for another sender's erasing message that is in the inbox, which
+     * waits for the outbox.
      */
     public boolean isInErasureCycle() {
         Outbox outbox = outbox();
-        return outbox != null && outbox.isInErasureCycle(currentOutboxNumber());
+        Inbox inbox = inbox();
+        long ownNumber = currentOutboxNumber();
+        return (outbox != null && outbox.isInErasureCycle(ownNumber))
+                || (ownNumber != 0 && inbox != null && inbox.hasErasingMessage());
     }
 
     /**

@@ -133,6 +133,11 @@ public final class Inbox {
         return latest != null && latest.number() == key.number() && latest.isDeferred();
     }
 
+    /** Returns whether a message has announced that it will erase this entity. */
+    public boolean hasErasingMessage() {
+        return lastMessageBySender.values().stream().anyMatch(HandledMessage::isErasing);
+    }
+
     private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {
         Long token = challengeTokens.get(key.origin());
         if (token != null && token == key.token()) {
