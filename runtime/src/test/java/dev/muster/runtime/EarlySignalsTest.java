@@ -10,8 +10,9 @@ import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EarlySignalsTest {
@@ -21,7 +22,7 @@ class EarlySignalsTest {
         record Approve(String by) implements Request<Payment, Void> {}
 
         Payment(List<String> results) {
-            step("check", plan -> pause(Duration.ofHours(1)));
+            step("check", plan -> pause(Duration.ofHours(5)));
             for (String name : List.of("first", "second", "third")) {
                 waitForAny(
                                 name,
@@ -37,18 +38,19 @@ class EarlySignalsTest {
         }
     }
 
-    @Test
-    void equal_signals_whose_reminders_are_due_together_are_all_kept() {
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void equal_signals_whose_reminders_are_due_together_are_all_kept(long seed) {
         List<String> results = new ArrayList<>();
         try (ApplicationKit app =
-                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
+                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), seed)) {
             EntityRef<Payment> payment = app.entity(Payment.class, "p");
             payment.await(Payment.start(new Payment.Plan("none", "")));
             for (int count = 0; count < 3; count++) {
-                payment.await(new Payment.Approve("a"));
+                payment.tell(new Payment.Approve("a"));
             }
 
-            app.advance(Duration.ofHours(2));
+            app.advance(Duration.ofHours(6));
 
             assertThat(results).containsOnly("aaa");
         }
@@ -68,9 +70,13 @@ class EarlySignalsTest {
             assertThatThrownBy(() -> payment.await(new Payment.Approve("d"))).isInstanceOf(RequestRejected.class);
 
             app.restart();
-            app.advance(Duration.ofHours(2));
+            app.advance(Duration.ofHours(6));
 
             assertThat(results).containsOnly(skipped.equals("none") ? "abc" : "ab");
         }
+    }
+
+    static LongStream seeds() {
+        return LongStream.range(0, 30);
     }
 }
