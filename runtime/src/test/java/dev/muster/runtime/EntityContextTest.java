@@ -8,6 +8,7 @@ import dev.muster.crdt.Presence;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
@@ -315,5 +316,40 @@ class EntityContextTest {
         assertThat(MergingPublisher.mergeDiffs(joinedAway, leave).isEmpty()).isTrue();
         assertThat(MergingPublisher.mergeDiffs(update, leave))
                 .isEqualTo(new Presence.Diff(List.of(), List.of(new Presence.Change(first, Presence.Cause.LEFT))));
+    }
+
+    static final class Poisoned extends Entity<Poisoned> {
+        record Take(int number) implements Request<Poisoned, Void> {}
+
+        private final Ticks ticks;
+
+        Poisoned(List<String> log, Ticks ticks) {
+            this.ticks = ticks;
+            on(Take.class, take -> {
+                if (take.number() == 2 && log.size() < 100) {
+                    log.add("failed");
+                    throw new IllegalStateException("a bug");
+                }
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            EntityContext.of(this).follow("ticks", ticks, Take::new);
+        }
+    }
+
+    @Test
+    void an_update_that_always_fails_is_repeated_with_a_backoff_although_others_succeed() {
+        ticks.limit = 2;
+        try (ApplicationKit app =
+                ApplicationKit.of(Node.named("p").entity(Poisoned.class, () -> new Poisoned(log, ticks)), 1)) {
+            app.entity(Poisoned.class, "p").tell(new Poisoned.Take(0));
+
+            app.advance(Duration.ofMinutes(1));
+
+            assertThat(log).hasSizeBetween(10, 15);
+        }
     }
 }

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,6 +25,8 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
 
     private final EntityInstance instance;
     private final FollowedSource<T> source;
+    private final UpdateBackoffs backoffs;
+    private final long resumeAtNanos;
     private final Runnable onEnded;
     private final AtomicBoolean isQueued = new AtomicBoolean();
 
@@ -36,9 +39,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
     /** Whether the current turn has to be repeated. Only the entity's thread uses it. */
     private boolean isPostponed;
 
-    Followed(EntityInstance instance, FollowedSource<T> source, Runnable onEnded) {
+    Followed(EntityInstance instance, FollowedSource<T> source, UpdateBackoffs backoffs, Runnable onEnded) {
         this.instance = instance;
         this.source = source;
+        this.backoffs = backoffs;
+        this.resumeAtNanos = backoffs.resumeAtNanos(instance.mailbox());
         this.onEnded = onEnded;
     }
 
@@ -111,6 +116,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
             return;
         }
+        long backoffNanos = resumeAtNanos - mailbox.platform().nanoTime();
+        if (backoffNanos > 0) {
+            mailbox.tellAfter(Duration.ofNanos(backoffNanos), this);
+            return;
+        }
         boolean wasEnded = isEnded; // Read first, so that the last element cannot arrive unseen.
         T next = element;
         Throwable cause = failure;
@@ -146,6 +156,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         mailbox.markUsed();
         isPostponed = false;
         Turn turn = new Turn(instance, this) {
+            @Override
+            protected void onFailed(Throwable cause) {
+                backoffs.recordFailure(mailbox);
+            }
+
             @Override
             protected void retryLater(RuntimeException reason) {
                 isPostponed = true;

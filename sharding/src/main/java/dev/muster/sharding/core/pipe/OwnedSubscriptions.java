@@ -14,15 +14,22 @@ import java.util.Map;
 
 /** The publishers that one instance follows, by key. They are one of its resources, and end with it. Not thread safe. */
 public final class OwnedSubscriptions implements EntityFeature {
-    public static final Type TYPE = new Type(BehaviorOutput.Follow.class::isInstance, OwnedSubscriptions::new);
-
     private static final long BYTES_EACH = 512;
 
     private final EntityInstance instance;
+    private final UpdateBackoffs backoffs;
     private final LiveMemory memory;
     private final Map<String, Followed<?>> byKey = new LinkedHashMap<>();
 
-    private OwnedSubscriptions(EntityInstance instance) {
+    /** Returns the feature for the entities of one shard. */
+    public static Type type() {
+        UpdateBackoffs backoffs = new UpdateBackoffs();
+        return new Type(
+                BehaviorOutput.Follow.class::isInstance, instance -> new OwnedSubscriptions(instance, backoffs));
+    }
+
+    private OwnedSubscriptions(EntityInstance instance, UpdateBackoffs backoffs) {
+        this.backoffs = backoffs;
         this.instance = instance;
         this.memory = new LiveMemory(instance.mailbox().entities().budget());
         instance.behavior().addResource(() -> List.copyOf(byKey.keySet()).forEach(this::cancel));
@@ -37,7 +44,7 @@ public final class OwnedSubscriptions implements EntityFeature {
         if (source == null) {
             return;
         }
-        Followed<?> followed = new Followed<>(instance, source, () -> cancel(key));
+        Followed<?> followed = new Followed<>(instance, source, backoffs, () -> cancel(key));
         boolean hasRoom = byKey.size() < EntityBehavior.MAX_OWNED && memory.hasRoom(BYTES_EACH);
         byKey.put(key, followed);
         memory.add(BYTES_EACH);

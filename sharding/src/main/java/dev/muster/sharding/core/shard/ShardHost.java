@@ -71,7 +71,7 @@ public final class ShardHost {
                         DeferredReplies.TYPE,
                         PipesAndTimers.TYPE,
                         Watchers.TYPE,
-                        OwnedSubscriptions.TYPE,
+                        OwnedSubscriptions.type(),
                         SelfPassivation.TYPE));
         this.activationHost = new Activation.Host(shard, new RequestAdmission(entities), this::onActivationClosed);
         this.epoch = epoch;
