@@ -83,6 +83,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
@@ -562,7 +563,11 @@ public final class Node implements ReplicatedData, AutoCloseable {
                     applicationRoutes,
                     apis,
                     views,
-                    new Schedules(singletons, schedules));
+                    new Schedules(
+                            singletons,
+                            schedules,
+                            Stream.concat(hostedTypes.stream(), callOnlyTypes.stream())
+                                    .toList()));
         }
 
         /**
@@ -1038,7 +1043,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
          *
          * @param name the key under which the progress is stored: 1 to 100 letters, digits, '_', '.' or '-'
          * @param cron as for a recurring reminder
-         * @param type an entity type that this node hosts
+         * @param type an entity type that this node hosts or calls
          * @throws IllegalArgumentException if the name is invalid or in use, or the cron expression or the id is invalid
          */
         public <E extends Entity<E>> Builder schedule(

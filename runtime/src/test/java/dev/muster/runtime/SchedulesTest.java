@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -135,5 +136,29 @@ class SchedulesTest {
                         .start())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("the schedule [job] cannot send");
+    }
+
+    @Test
+    @Tag("slow")
+    void schedules_run_although_the_node_that_stores_their_progress_does_not_declare_them(@TempDir Path data) {
+        Node.Builder clocks = Node.named("jobs")
+                .data(data)
+                .entity(Clock.class, () -> new Clock(log))
+                .calls(Job.class, Job::new);
+        for (int index = 0; index < 8; index++) {
+            clocks.schedule("ring" + index, "* * * * *", ZoneOffset.UTC, Clock.class, "c" + index, new Clock.Ring());
+        }
+
+        try (Node jobs = Node.named("jobs")
+                        .data(data)
+                        .entity(Job.class, Job::new)
+                        .calls(Clock.class, () -> new Clock(log))
+                        .schedule("called", "* * * * *", ZoneOffset.UTC, Clock.class, "called", new Clock.Ring())
+                        .start();
+                Node unused = clocks.seeds(jobs.self().node().address()).start()) {
+            await().atMost(Duration.ofMinutes(3))
+                    .untilAsserted(
+                            () -> assertThat(log).filteredOn("start"::equals).hasSize(9));
+        }
     }
 }

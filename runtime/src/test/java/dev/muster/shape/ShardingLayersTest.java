@@ -84,7 +84,7 @@ class ShardingLayersTest {
             runtime.kit:            testkit.simulation
             runtime.node:           limit.RateLimitStats
             runtime.overload:       foundation.codec.ShardingStats
-            runtime.schedule:       core.delivery.Recurrence foundation.request testkit.simulation
+            runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
             runtime.web:            foundation.json.FailureProblem

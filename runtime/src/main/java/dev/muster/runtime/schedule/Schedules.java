@@ -1,13 +1,13 @@
 package dev.muster.runtime.schedule;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.feature.NodeFeature;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.UnserializableMessage;
@@ -25,19 +25,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
 
 /**
  * Runs the singletons and schedules that an application declares. Every node that declares one keeps calling it, so
  * nothing has to be elected or handed over, and it ends with the last such node.
+ *
+ * @param types the application's types that the node hosts or calls
  */
-public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedules) implements NodeFeature {
+public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedules, List<EntityType<?>> types)
+        implements NodeFeature {
+    private static final Logger LOG = OneLineLogger.of(Schedules.class);
+
     /** Below the three seconds for which a poll keeps its entity from being evicted. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+    private static final int FAILURES_BEFORE_WARNING = 30;
 
     public Schedules {
+        types = List.copyOf(types);
         singletons = List.copyOf(singletons);
         schedules = List.copyOf(schedules);
     }
@@ -52,7 +60,7 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
         schedules.forEach(schedule -> byName.put(schedule.name(), schedule));
         return schedules.isEmpty()
                 ? List.of()
-                : List.of(EntityType.of(ScheduleEntity.class, () -> new ScheduleEntity(byName)));
+                : List.of(EntityType.of(ScheduleEntity.class, () -> new ScheduleEntity(byName, types)));
     }
 
     @Override
@@ -61,7 +69,7 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
                 singleton -> requireHosted("the singleton [" + singleton.id() + "]", singleton.type(), hosted));
         for (Schedule<?> schedule : schedules) {
             String subject = "the schedule [" + schedule.name() + "]";
-            String typeName = requireHosted(subject, schedule.type(), hosted).name();
+            String typeName = typeNameOf(schedule);
             try {
                 EntityTypeAccess.get().protocolOf(protocol, typeName).encodeRequest(schedule.request());
             } catch (UnserializableMessage e) {
@@ -69,6 +77,11 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
             }
         }
         return List.of();
+    }
+
+    private String typeNameOf(Schedule<?> schedule) {
+        return requireHosted("the schedule [" + schedule.name() + "]", schedule.type(), types)
+                .name();
     }
 
     private static EntityType<?> requireHosted(String subject, Class<?> type, List<EntityType<?>> hosted) {
@@ -111,7 +124,7 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
     private record Runner(RateLimitSetup.References entities, Platform platform, BiConsumer<Duration, Runnable> timer) {
         void start(Schedules declared) {
             declared.singletons.forEach(singleton -> timer.accept(Duration.ZERO, () -> keepActive(singleton)));
-            declared.schedules.forEach(schedule -> timer.accept(Duration.ZERO, () -> advance(schedule)));
+            declared.schedules.forEach(schedule -> start(schedule, declared.typeNameOf(schedule)));
         }
 
         /** A poll activates any entity without running a handler, even on earlier releases. Its answer does not matter. */
@@ -121,28 +134,44 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
             Object unused = target.poll(WatchKey.NO_QUERY, WatchKey.KEEP_ACTIVE, POLL_TIMEOUT);
         }
 
-        private void advance(Schedule<?> schedule) {
-            EntityRef<ScheduleEntity> progress = entities.entity(ScheduleEntity.class, schedule.name());
-            Object unused = progress.ask(
-                            new ScheduleEntity.Advance(schedule.recurrence().toStoredText()))
+        private <E extends Entity<E>> void start(Schedule<E> schedule, String typeName) {
+            timer.accept(
+                    Duration.ZERO,
+                    () -> advance(
+                            schedule.name(),
+                            ScheduleEntity.Advance.of(
+                                    schedule, typeName, entities.entity(schedule.type(), schedule.id())),
+                            0));
+        }
+
+        private void advance(String name, ScheduleEntity.Advance call, long failures) {
+            Object unused = entities.entity(ScheduleEntity.class, name)
+                    .ask(call)
                     .whenComplete((nextMillis, failure) -> {
                         if (failure == null && nextMillis > platform.currentTimeMillis()) {
-                            advanceAt(nextMillis, schedule);
-                        } else { // Or this node's clock is ahead of the owner's.
-                            timer.accept(RETRY_DELAY, () -> advance(schedule));
+                            advanceAt(nextMillis, name, call);
+                            return;
                         }
+                        if (failure != null && failures == FAILURES_BEFORE_WARNING) {
+                            LOG.warn(
+                                    "Failed to run the schedule [{}] as this node declares it; retrying: {}",
+                                    name,
+                                    failure.toString());
+                        }
+                        // Without a failure, this node's clock is ahead of the owner's.
+                        timer.accept(RETRY_DELAY, () -> advance(name, call, failure == null ? 0 : failures + 1));
                     });
         }
 
         /** Looks at the wall clock now and then, because it can be set. */
-        private void advanceAt(long dueMillis, Schedule<?> schedule) {
+        private void advanceAt(long dueMillis, String name, ScheduleEntity.Advance call) {
             Duration left = Duration.ofMillis(dueMillis - platform.currentTimeMillis());
             if (left.isNegative() || left.isZero()) {
-                advance(schedule);
+                advance(name, call, 0);
             } else {
                 timer.accept(
                         Collections.min(List.of(left, platform.clockCheckInterval())),
-                        () -> advanceAt(dueMillis, schedule));
+                        () -> advanceAt(dueMillis, name, call));
             }
         }
     }
