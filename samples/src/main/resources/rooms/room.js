@@ -24,7 +24,7 @@ listen(room, {
 
 element("say").onsubmit = async (event) => {
   event.preventDefault();
-  const sent = call(seat, element("text").value);
+  const sent = call(seat, element("text").value, { socket: true }); // The game has no sign-in.
   element("text").value = "";
   element("problem").textContent = await sent
     .then(async (response) => (response.ok ? "" : (await response.json()).detail))

@@ -1,5 +1,5 @@
 // The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
-import { listen } from "./muster-events.js";
+import { call, listen } from "./muster-events.js";
 import { element, showConnection } from "./page.js";
 
 const STAGES = {
@@ -53,7 +53,7 @@ element("stage").onchange = () => watchPage([]);
 element("newer").onclick = () => watchPage(tokens.slice(0, -1));
 element("older").onclick = () => watchPage([...tokens, nextToken]);
 element("rush").onclick = async () => {
-  const response = await fetch("/rush", { method: "POST" }).catch(() => null);
+  const response = await call("/rush").catch(() => null);
   element("message").textContent = response?.ok ? "" : "The rush may not have started.";
 };
 watchPage([]);

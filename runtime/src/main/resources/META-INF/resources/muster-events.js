@@ -1,5 +1,5 @@
 // Connects a page to a cluster. `listen` keeps a stream of server-sent events open, and `call` sends a request that
-// takes effect once. All of them share one WebSocket if the server offers it, and use HTTP otherwise.
+// takes effect once. The streams share one WebSocket if the server offers it, and use HTTP otherwise.
 
 const MIN_BACKOFF_MILLIS = 1000;
 const MAX_BACKOFF_MILLIS = 30000;
@@ -125,7 +125,8 @@ export function listen(url, handlers, options = {}) {
  *   key              the idempotency key; with null, none is sent and nothing is repeated
  *   timeoutMillis    for how long attempts are made; one minute by default
  *   headers          further headers; such a request uses HTTP
- *   withCredentials, socket   as for `listen`
+ *   socket           with true, uses the socket of the page's streams, and so the cookies that they were opened with
+ *   withCredentials  as for `listen`
  */
 export async function call(url, body, options = {}) {
   const { key = crypto.getRandomValues(new Uint32Array(4)).join("-"), timeoutMillis = 60000 } = options;
@@ -139,6 +140,7 @@ export async function call(url, body, options = {}) {
       ...(key !== null && { "Idempotency-Key": encodeURIComponent(key) }),
     },
   };
+  const startMillis = Date.now(); // Unlike performance.now(), it advances while the device sleeps.
   const deadline = performance.now() + timeoutMillis;
   for (let backoffMillis = 200; ; backoffMillis = Math.min(2 * backoffMillis, 3000)) {
     const leftMillis = Math.max(1, Math.ceil(deadline - performance.now()));
@@ -147,7 +149,7 @@ export async function call(url, body, options = {}) {
     try {
       const response = await post(address, { ...request, signal }, options);
       const content = await response.arrayBuffer(); // A broken body is a failed attempt too.
-      if (isLast() || ![408, 429, 502, 503, 504].includes(response.status)) {
+      if (isLast() || response.headers.has("Muster-Key-Ignored") || ![408, 429, 502, 503, 504].includes(response.status)) {
         return new Response(content.byteLength > 0 ? content : null, response);
       }
     } catch (error) {
@@ -156,10 +158,12 @@ export async function call(url, body, options = {}) {
       }
     }
     await new Promise((resolve) => setTimeout(resolve, withJitter(backoffMillis)));
+    // An entity that has discarded the key must refuse the retry. The growing margin covers its time in transit.
+    request.headers["Idempotency-Age-Ms"] = Math.ceil(1.1 * Math.max(0, Date.now() - startMillis)) + 1000;
   }
 }
 
-/** Opens all streams anew. A socket keeps the cookies that it was opened with, so call this after a sign-in or sign-out. */
+/** Opens all streams anew. A stream keeps the cookies that it was opened with, so call this after a sign-in or sign-out. */
 export function reconnect() {
   for (const socket of [...sockets]) {
     socket.close();
@@ -174,11 +178,11 @@ const overHttp = (address, request, options) =>
     cache: "no-store",
   });
 
+/** A script cannot see that a cookie has changed, for example in another tab, so only HTTP is sure to send the current ones. */
 async function post(address, request, options) {
-  const socket = options.socket !== false && !options.headers && [...sockets].findLast((open) => open.canCall(address));
+  const socket = options.socket === true && !options.headers && [...sockets].findLast((open) => open.canCall(address));
   const response = socket && (await socket.send(address, request));
-  // The page may have signed in since it opened the socket.
-  return response && ![USE_HTTP, 401].includes(response.status) ? response : overHttp(address, request, options);
+  return response && response.status !== USE_HTTP ? response : overHttp(address, request, options);
 }
 
 /** Asks over HTTP first. A server with a socket answers only with its path, and any other one with the stream. */
@@ -198,7 +202,8 @@ async function openStream(url, lastEventId, options, signal) {
     return { response: first };
   }
   const socket = await Socket.accept(new URL(first.url), offer);
-  const response = await socket?.send(new URL(first.url), { method: "GET", headers, signal });
+  const request = { method: "GET", headers: { ...headers, "Muster-Ticket": offer.split(" ")[3] }, signal };
+  const response = await socket?.send(new URL(first.url), request);
   return response && response.status !== USE_HTTP ? { response, isOnSocket: true } : { response: await get(EVENT_STREAM) };
 }
 
@@ -234,6 +239,7 @@ addEventListener("online", reconnect);
 class Socket {
   #responses = new Map();
   #lastId = 0;
+  #hasReceived = false;
   #timer;
   #webSocket;
   isOpen = false;
@@ -254,7 +260,11 @@ class Socket {
     let socket = [...sockets].find((known) => known.url === url && known.cookies === cookies && !known.isRetired);
     if (!socket) {
       sockets.forEach((known) => known.url === url && known.retire());
-      socket = new Socket(url, base, cookies);
+      try {
+        socket = new Socket(url, base, cookies);
+      } catch {
+        return null; // The browser forbids the socket.
+      }
     }
     if (await socket.opened) {
       return socket;
@@ -270,7 +280,6 @@ class Socket {
     this.opened = new Promise((resolve) => (this.settle = resolve));
     this.#webSocket.onopen = () => {
       this.isOpen = true;
-      failuresByUrl.set(url, { allowed: 5 }); // Where a socket has worked, a failure is probably that of one node.
       this.settle(true);
     };
     this.#webSocket.onmessage = ({ data }) => this.#receive(new Uint8Array(data));
@@ -329,7 +338,7 @@ class Socket {
   }
 
   #fail() {
-    if (!this.isOpen) {
+    if (!this.#hasReceived) {
       const allowed = (failuresByUrl.get(this.url)?.allowed ?? 1) - 1;
       failuresByUrl.set(this.url, { allowed, untilMillis: performance.now() + SOCKET_PAUSE_MILLIS });
     }
@@ -342,6 +351,10 @@ class Socket {
   }
 
   #receive(bytes) {
+    if (!this.#hasReceived) {
+      this.#hasReceived = true;
+      failuresByUrl.set(this.url, { allowed: 5 }); // Where a socket has worked, a failure is probably that of one node.
+    }
     this.#expectMessage();
     const decode = (part) => new TextDecoder().decode(part);
     const lineEnd = bytes.indexOf(10);

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.runtime.http.RetryAge;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -42,6 +43,14 @@ record Idempotency(String key, @Nullable Instant firstTried) {
         }
         String key = parseKey(rawKey);
         Instant firstTried = rawFirstTried == null ? timeOfUuid(key) : parseTime(rawFirstTried);
+        String age = RequestParser.singleHeader(caller, RetryAge.HEADER);
+        if (firstTried == null && age != null) {
+            try {
+                firstTried = RetryAge.toFirstTried(age, now);
+            } catch (IllegalArgumentException malformed) {
+                throw ApiProblem.invalid(String.valueOf(malformed.getMessage()));
+            }
+        }
         if (firstTried != null && firstTried.isAfter(now.plus(MAX_CLOCK_SKEW))) {
             throw ApiProblem.invalid("the time of the first attempt, " + firstTried
                     + ", is more than a minute in the future; check the caller's clock");

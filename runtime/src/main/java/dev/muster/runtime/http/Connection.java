@@ -263,7 +263,8 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
         if (siteHeaders == null) {
             service.serve(request, content, created);
         } else {
-            created.send(SocketHandshake.offer(request, service.socketPath(), siteHeaders));
+            String ticket = server.tickets().issue(request, System.nanoTime());
+            created.send(SocketHandshake.offer(request, service.socketPath(), ticket, siteHeaders));
         }
     }
 

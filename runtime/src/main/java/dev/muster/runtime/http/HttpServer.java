@@ -53,6 +53,7 @@ public final class HttpServer implements AutoCloseable {
     private final HttpService service;
     private final HttpMemory memory;
     private final @Nullable Supplier<SSLEngine> tls;
+    private final OfferTickets tickets = new OfferTickets();
     private final Quota admitted = new Quota();
     private final Quota excess = new Quota();
     private final Map<Channel, Client> connections = new ConcurrentHashMap<>();
@@ -190,6 +191,10 @@ public final class HttpServer implements AutoCloseable {
         if (first != null) {
             first.close();
         }
+    }
+
+    OfferTickets tickets() {
+        return tickets;
     }
 
     ServerSettings settings() {

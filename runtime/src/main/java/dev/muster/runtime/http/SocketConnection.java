@@ -154,14 +154,23 @@ final class SocketConnection extends ChannelInboundHandlerAdapter implements Htt
         server.onRequest();
         Exchange exchange = new Exchange(message.id());
         open.put(message.id(), exchange);
-        String cookies = message.headers().get(SocketMessage.COOKIES_HEADER);
+        RequestHead request = message.toHead(handshake);
         if (open.size() > MAX_OPEN_REQUESTS) {
             exchange.responder.send(new Response(429, Map.of("Retry-After", "1"), NOTHING));
-        } else if (cookies != null && !cookies.equals(SocketHandshake.cookiesOf(handshake))) {
+        } else if (!mayCarry(request)) {
             exchange.responder.send(Response.USE_HTTP);
         } else {
-            server.service().serve(message.toHead(handshake), message.body(), exchange.responder);
+            server.service().serve(request, message.body(), exchange.responder);
         }
+    }
+
+    private boolean mayCarry(RequestHead request) {
+        if (server.settings().sockets() != SocketPolicy.ON) {
+            return server.tickets().isValid(request, System.nanoTime());
+        }
+        return request.header(SocketMessage.COOKIES_HEADER)
+                .map(SocketHandshake.cookiesOf(handshake)::equals)
+                .orElse(true);
     }
 
     @Override

@@ -27,10 +27,10 @@ final class SocketHandshake {
     }
 
     /** The request's path lets the page find a prefix that a proxy has removed. */
-    static Response offer(RequestHead request, String socketPath, Map<String, String> siteHeaders) {
+    static Response offer(RequestHead request, String socketPath, String ticket, Map<String, String> siteHeaders) {
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.putAll(siteHeaders);
-        headers.put(OFFER_HEADER, socketPath + " " + request.rawPath() + " " + cookiesOf(request));
+        headers.put(OFFER_HEADER, socketPath + " " + request.rawPath() + " " + cookiesOf(request) + " " + ticket);
         headers.put("Access-Control-Expose-Headers", OFFER_HEADER);
         headers.put("Cache-Control", "no-store");
         return new Response(204, headers, new byte[0]);

@@ -34,6 +34,8 @@ record SocketMessage(int id, String method, String target, Map<String, String> h
             "Idempotency-Key",
             "Last-Event-ID",
             COOKIES_HEADER,
+            OfferTickets.HEADER,
+            RetryAge.HEADER,
             "Muster-Timeout-Ms",
             "traceparent",
             "tracestate");

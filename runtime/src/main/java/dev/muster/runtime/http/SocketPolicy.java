@@ -8,7 +8,10 @@ import java.util.Locale;
 public enum SocketPolicy {
     ON,
 
-    /** Not for clients behind a proxy, whose rules for paths would not apply to the requests inside a socket. */
+    /**
+     * Not for clients behind a proxy, whose rules for paths would not apply to the requests inside a socket. Not every
+     * proxy reveals itself, so each request also needs a {@linkplain OfferTickets ticket}.
+     */
     DIRECT,
 
     OFF;

@@ -42,6 +42,7 @@ final class HttpCall {
     private final Responder responder;
     private Routes.@Nullable Match match;
     private @Nullable WebRequest request;
+    private boolean hasHandlerRun;
 
     HttpCall(RequestHead head, Routes routes, SiteHeaders site, Responder responder) {
         this.head = head;
@@ -167,6 +168,7 @@ final class HttpCall {
     /** Runs the handler, which may block, and sends its response. */
     void respond() {
         WebRequest parsed = Objects.requireNonNull(request);
+        hasHandlerRun = true;
         WebResponse response;
         try {
             response = Objects.requireNonNull(route().handler().handle(parsed), "the handler returned null");
@@ -212,12 +214,24 @@ final class HttpCall {
         // A write from an interrupted thread would close the connection of another server.
         boolean wasInterrupted = Thread.interrupted();
         try {
-            sender.accept(site.finish(response, head));
+            sender.accept(site.finish(forbidUnsafeRetry(response), head));
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** A handler that ignores the idempotency key may have taken effect before it failed, and would do so again. */
+    private WebResponse forbidUnsafeRetry(WebResponse response) {
+        if (!hasHandlerRun
+                || response.status() < 400
+                || !((RequestHeaders) Objects.requireNonNull(request).headers()).hasUnreadKey()) {
+            return response;
+        }
+        String exposed = response.headers().get("Access-Control-Expose-Headers");
+        return response.with("Muster-Key-Ignored", "1")
+                .with("Access-Control-Expose-Headers", (exposed == null ? "" : exposed + ", ") + "Muster-Key-Ignored");
     }
 
     private Routes.Route route() {

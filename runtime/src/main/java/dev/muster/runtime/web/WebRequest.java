@@ -1,9 +1,11 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.RetryAge;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.OnceRef;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -30,9 +32,7 @@ public record WebRequest(
     public WebRequest {
         parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
         query = Collections.unmodifiableMap(new TreeMap<>(query));
-        Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        ignoringCase.putAll(headers);
-        headers = Collections.unmodifiableMap(ignoringCase);
+        headers = new RequestHeaders(headers);
     }
 
     /** Creates a request without headers. */
@@ -48,13 +48,16 @@ public record WebRequest(
 
     /**
      * Returns a reference through which a request takes effect once, even if the browser or a proxy repeats this HTTP
-     * request. It uses the header {@code Idempotency-Key}, which {@code call} of {@code muster-events.js} sends.
+     * request. It uses the header {@code Idempotency-Key}, which {@code call} of {@code muster-events.js} sends. If
+     * the entity has discarded the key by the time that {@code call} repeats it, the request fails with
+     * {@link dev.muster.sharding.RequestForgotten}.
      *
      * @throws HttpProblem with status 400 if the request has no key
      */
     public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
-        return entity.once(header("Idempotency-Key")
-                .orElseThrow(() -> new HttpProblem(400, "this request requires an Idempotency-Key header")));
+        String key = header(RequestHeaders.KEY)
+                .orElseThrow(() -> new HttpProblem(400, "this request requires an Idempotency-Key header"));
+        return entity.once(key, RetryAge.toFirstTried(headers.get(RetryAge.HEADER), Instant.now()));
     }
 
     /** Omits the headers, because they may contain credentials. */

@@ -28,7 +28,7 @@ class WebSocketScaleTest {
         AtomicReference<Routes> table = new AtomicReference<>();
         try (Node node = Node.named("scale")
                 .data(data)
-                .settings(Map.of("muster.web-max-streams", SOCKETS * STREAMS))
+                .settings(Map.of("muster.web-max-streams", SOCKETS * STREAMS, "muster.web-sockets", "on"))
                 .entity(WebSocketTest.Tally.class, WebSocketTest.Tally::new)
                 .web(
                         0,

@@ -55,6 +55,7 @@ class WebSocketTest {
     static void start(@TempDir Path data) {
         node = Node.named("sockets")
                 .data(data)
+                .settings(Map.of("muster.web-sockets", "on"))
                 .entity(Tally.class, Tally::new)
                 .web(0, (self, routes) -> table = addRoutes(self, routes))
                 .api(
@@ -124,11 +125,70 @@ class WebSocketTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"Origin: https://other.example", "X-Forwarded-For: 192.0.2.1"})
-    void another_origin_and_a_proxy_get_no_socket(String header) throws IOException {
+    @Test
+    void by_default_a_proxy_gets_no_socket_and_a_request_needs_a_ticket(@TempDir Path data) throws IOException {
+        try (Node plain = Node.named("plain")
+                .data(data)
+                .entity(Tally.class, Tally::new)
+                .web(0, WebSocketTest::addRoutes)
+                .api(0, exposed -> exposed.expose(Tally.class, Tally.Add.class).allowAnyCaller())
+                .start()) {
+            for (URI address : List.of(
+                    plain.webAddress().resolve(web.getPath()),
+                    plain.apiAddress().resolve(api.getPath()))) {
+                try (RawSocket forwarded = new RawSocket(address, "X-Forwarded-For: 192.0.2.1");
+                        RawSocket unmarked = new RawSocket(address)) {
+                    assertThat(forwarded.status).isEqualTo(403);
+                    assertThat(unmarked.call("1 GET /cookie\n\n")).isEqualTo("421 ");
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_ticket_admits_only_the_request_that_has_passed_over_http() throws Exception {
+        try (WebServer server = WebServer.start("127.0.0.1", 0, List.of(), table);
+                RawSocket ann = new RawSocket(server.address().resolve("/muster/socket"), "X-User: ann");
+                RawSocket bob = new RawSocket(server.address().resolve("/muster/socket"), "X-User: bob")) {
+            String offer = send(
+                            "GET",
+                            server.address().resolve("/cookie").toString(),
+                            "Accept",
+                            "muster-socket=1",
+                            "X-User",
+                            "ann")
+                    .headers()
+                    .firstValue("Muster-Socket")
+                    .orElseThrow();
+            String ticket = "\nMuster-Ticket: " + offer.split(" ", -1)[3] + "\n\n";
+
+            assertThat(ann.call("1 GET /cookie" + ticket)).isEqualTo("200 none");
+            assertThat(ann.call("2 GET /large" + ticket)).isEqualTo("421 ");
+            assertThat(ann.call("3 GET /cookie?all" + ticket)).isEqualTo("421 ");
+            assertThat(bob.call("1 GET /cookie" + ticket)).isEqualTo("421 ");
+        }
+    }
+
+    @Test
+    void a_retry_whose_key_has_been_discarded_does_not_run_again() throws IOException {
+        try (RawSocket pages = new RawSocket(web);
+                RawSocket calls = new RawSocket(api, "Cookie: ann")) {
+            for (int id = 1; id <= 210; id++) {
+                pages.call(id + " POST /add/busy\nIdempotency-Key: " + id + "\n\n");
+                calls.sendFrame(0x8A, ""); // A pong keeps the socket open.
+            }
+            String retry = "\nIdempotency-Key: 1\nIdempotency-Age-Ms: 600000\n\n";
+
+            assertThat(pages.call("211 POST /add/busy" + retry)).doesNotStartWith("200");
+            assertThat(calls.call("1 POST /entities/Tally/busy/Add" + retry)).contains("key-expired");
+            assertThat(node.entity(Tally.class, "busy").await(new Tally.Get())).isEqualTo(210);
+        }
+    }
+
+    @Test
+    void another_origin_gets_no_socket() throws IOException {
         for (URI address : List.of(web, api)) {
-            try (RawSocket socket = new RawSocket(address, header)) {
+            try (RawSocket socket = new RawSocket(address, "Origin: https://other.example")) {
                 assertThat(socket.status).isEqualTo(403);
             }
         }
@@ -254,7 +314,7 @@ class WebSocketTest {
 
     @Test
     void a_stopping_server_serves_its_open_connections_and_sends_sockets_away() throws Exception {
-        try (WebServer server = WebServer.start("127.0.0.1", 0, List.of(), table);
+        try (WebServer server = NodeRoutes.startServer("127.0.0.1", 0, List.of(), table, SocketPolicy.ON, null);
                 RawSocket socket = new RawSocket(server.address().resolve("/muster/socket"))) {
             socket.send("1 GET /room/g\n\n");
             await().atMost(PATIENCE).until(() -> node.presence("g").count().sessions() == 1);

@@ -57,6 +57,7 @@ final class Server {
         Map<String, String> environment = command.environment();
         environment.put("MUSTER_PORT", Integer.toString(clusterPort));
         environment.put("MUSTER_DATA", directory.resolve("data").toString());
+        environment.put("MUSTER_WEB_SOCKETS", "on");
         environment.put("MUSTER_INITIAL_NODES", "2");
         environment.put(
                 "MUSTER_SEEDS",

@@ -7,6 +7,7 @@ import dev.muster.runtime.web.WebResponse;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 
 /** Runs the game. Start it with {@code ./muster rooms}. A real game would take the player's name from a session. */
 public final class Rooms {
@@ -16,6 +17,7 @@ public final class Rooms {
     public static void main(String[] arguments) {
         Node node = nodeBuilder()
                 .data(Path.of(System.getProperty("muster.demo.folder", "data"), "rooms"))
+                .settings(Map.of("muster.web-sockets", "on")) // No route relies on a proxy's access rules.
                 .web(arguments.length == 0 ? 8092 : Integer.parseInt(arguments[0]), Rooms::addRoutes)
                 .startOrExit();
         System.out.println("Play at " + node.webAddress() + ", and open a second tab for another player");

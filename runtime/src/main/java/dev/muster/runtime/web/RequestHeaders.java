@@ -1,0 +1,44 @@
+package dev.muster.runtime.web;
+
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The unmodifiable headers of a {@link WebRequest}, which record whether its handler has read the idempotency key. */
+final class RequestHeaders extends AbstractMap<String, String> {
+    static final String KEY = "Idempotency-Key";
+
+    private final Map<String, String> byName;
+    private volatile boolean wasKeyRead;
+
+    RequestHeaders(Map<String, String> headers) {
+        Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        ignoringCase.putAll(headers);
+        byName = Collections.unmodifiableMap(ignoringCase);
+    }
+
+    boolean hasUnreadKey() {
+        return !wasKeyRead && containsKey(KEY);
+    }
+
+    @Override
+    public @Nullable String get(Object name) {
+        if (name instanceof String text && text.equalsIgnoreCase(KEY)) {
+            wasKeyRead = true;
+        }
+        return byName.get(name);
+    }
+
+    @Override
+    public boolean containsKey(Object name) {
+        return byName.containsKey(name);
+    }
+
+    @Override
+    public Set<Map.Entry<String, String>> entrySet() {
+        return byName.entrySet();
+    }
+}

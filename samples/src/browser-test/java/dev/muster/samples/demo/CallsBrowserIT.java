@@ -1,0 +1,168 @@
+package dev.muster.samples.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.web.Routes;
+import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.runtime.web.WebResponse;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests as whom and how often the shipped script sends a request, and when it uses a socket. */
+@Tag("slow")
+class CallsBrowserIT {
+    @RegisterExtension
+    static final Chromium CHROMIUM = new Chromium();
+
+    private final AtomicInteger runs = new AtomicInteger();
+
+    @TempDir
+    Path directory;
+
+    private Node node;
+
+    static final class Tally extends DurableEntity<Tally, Integer> {
+        record Add(int by) implements Request<Tally, Integer> {}
+
+        Tally() {
+            super(0);
+            on(Add.class, add -> save(state() + add.by()).thenReply(total -> total));
+        }
+    }
+
+    private URI start(String sockets) {
+        node = Node.named("calls")
+                .data(directory)
+                .settings(Map.of("muster.web-sockets", sockets))
+                .entity(Tally.class, Tally::new)
+                .web(0, this::addRoutes)
+                .start();
+        return node.webAddress();
+    }
+
+    private void addRoutes(Node self, Routes routes) {
+        routes.get("/", request -> WebResponse.of(200, "text/html", "<!doctype html>"));
+        routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
+        routes.events("/room", request -> ServerSentEvents.joining(self.presence("room"), "a"));
+        routes.post(
+                "/as/{user}",
+                request -> WebResponse.noContent()
+                        .with("Set-Cookie", "user=" + request.parameter("user") + "; Path=/; HttpOnly"));
+        routes.post("/who", request -> WebResponse.text(request.header("Cookie").orElse("nobody")));
+        routes.post("/keyless", request -> WebResponse.problem(503, "run " + runs.incrementAndGet()));
+        routes.post("/busy", request -> {
+            EntityRef<Tally> tally = self.entity(Tally.class, "t");
+            boolean isFirst = runs.incrementAndGet() == 1;
+            request.once(tally).await(new Tally.Add(1));
+            for (int other = 0; isFirst && other < 210; other++) {
+                tally.once("other-" + other).await(new Tally.Add(0));
+            }
+            return isFirst ? WebResponse.problem(502, "the response is lost") : WebResponse.noContent();
+        });
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    private static Object run(URI address, String script) {
+        Page page = CHROMIUM.open(address);
+        return page.evaluate("""
+                async () => {
+                  const { call, listen } = await import("/muster-events.js");
+                  const join = () => new Promise((resolve, reject) => {
+                    listen("/room?name=é", { message: () => resolve("joined") });
+                    setTimeout(() => reject(new Error("no event")), 30000);
+                  });
+                """ + script + "}");
+    }
+
+    @Test
+    void a_call_has_the_current_cookies_and_can_set_them() {
+        assertThat(run(start("on"), """
+                await call("/as/ann");
+                await join();
+                await fetch("/as/bob", { method: "POST" });
+                const afterFetch = await (await call("/who")).text();
+                await call("/as/cy");
+                return `${afterFetch} ${await (await call("/who")).text()}`;
+                """)).isEqualTo("user=bob user=cy");
+    }
+
+    @Test
+    void a_call_uses_the_socket_on_request() {
+        assertThat(run(start("on"), """
+                await join();
+                window.fetch = null;
+                return (await call("/who", "", { socket: true, key: null })).status;
+                """)).isEqualTo(200);
+    }
+
+    @Test
+    void a_failure_of_a_route_that_ignores_the_key_is_not_repeated() {
+        run(start("direct"), "await call('/keyless', '', { timeoutMillis: 10000 });");
+
+        assertThat(runs).hasValue(1);
+    }
+
+    @Test
+    void a_retry_has_no_effect_after_a_busy_entity_has_discarded_its_key() {
+        run(start("direct"), "await call('/busy');");
+
+        assertThat(runs).hasValue(2);
+        assertThat(node.entity(Tally.class, "t").await(new Tally.Add(0))).isEqualTo(1);
+    }
+
+    @Test
+    void by_default_a_page_can_have_more_streams_than_connections() {
+        assertThat(run(start("direct"), """
+                await call("/as/ann");
+                await Promise.all(Array.from({ length: 20 }, join));
+                return (await call("/who", "", { socket: true })).text();
+                """)).isEqualTo("user=ann");
+    }
+
+    @Test
+    void by_default_a_socket_serves_nothing_that_an_unmarked_proxy_has_not_seen() throws IOException {
+        try (Nginx nginx = new Nginx(directory, start("direct"))) {
+            run(nginx.address(), """
+                    const socket = new WebSocket(`ws://${location.host}/muster/socket`);
+                    socket.onopen = () => socket.send("1 POST /keyless\\n\\n");
+                    await new Promise((resolve) => (socket.onmessage = socket.onclose = resolve));
+                    await join();
+                    """);
+
+            assertThat(runs).hasValue(0);
+        }
+    }
+
+    @Test
+    void a_stream_uses_http_if_the_browser_forbids_sockets() {
+        assertThat(run(start("direct"), """
+                window.WebSocket = class { constructor() { throw new DOMException("", "SecurityError"); } };
+                return join();
+                """)).isEqualTo("joined");
+    }
+
+    @Test
+    void a_stream_uses_http_if_sockets_open_but_carry_nothing() {
+        assertThat(run(start("direct"), """
+                window.WebSocket = class extends WebSocket { send() { this.close(); } };
+                return join();
+                """)).isEqualTo("joined");
+    }
+}
