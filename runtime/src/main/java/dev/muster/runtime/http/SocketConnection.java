@@ -239,6 +239,7 @@ final class SocketConnection extends ChannelInboundHandlerAdapter implements Htt
         HttpServer.disconnect(channel, reason);
     }
 
+    @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
     private record Pending(char kind, byte[] bytes, int offset, int length, Runnable onWritten) {}
 
     /** One request and its response, of which at most one message is waiting to be written. */
