@@ -36,14 +36,16 @@ class OrderListBrowserIT {
             buyer.getByText("Deposit $100").click();
             assertThat(buyer.locator("#message")).hasText("Deposited $100.");
             buyer.getByLabel("B3").check();
-            buyer.getByText("Hold seats").click();
-            assertThat(order).containsText("Held");
 
             list.locator("#stage").selectOption("WAITING");
             for (int rush = 0; rush < 3; rush++) {
                 list.waitForResponse("**/rush", () -> list.locator("#rush").click());
             }
             assertThat(list.locator("#orders .waiting")).hasCount(10);
+            // The oldest workflow goes first, so the buyer's must start after the rush.
+            list.locator("#stage").selectOption("HELD");
+            buyer.getByText("Hold seats").click();
+            assertThat(order).containsText("Held");
             list.locator("#stage").selectOption("WORKING");
             // Too few orders are still on their way to the queue to push the buyer's off the first page.
             assertThat(list.locator("#orders tr")).not().hasCount(10);
