@@ -62,7 +62,7 @@ record DowningRunPlan(
                 random.nextInt(3) == 0 ? random.nextInt(addressCount) : 0,
                 new DowningSettings(randomStrategy(random, addressCount), stable, lease, guard, giveUp),
                 0.45 * guard.toNanos() / lease.toNanos(),
-                random.nextLong(SECOND / 2, 3 * SECOND),
+                random.nextLong(5 * SECOND / 6, 3 * SECOND), // More than two renewal intervals.
                 random.nextLong(SECOND / 2, 6 * SECOND),
                 random.longs(random.nextInt(4), SECOND, chaosNanos).boxed().toList(),
                 random.nextInt(4) == 0,

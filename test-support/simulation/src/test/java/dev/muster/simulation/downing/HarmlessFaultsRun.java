@@ -25,6 +25,9 @@ final class HarmlessFaultsRun {
     /** Long enough that a link that is cut again does not count as flapping. */
     private static final long CUT_INTERVAL_NANOS = 15 * SECOND;
 
+    /** The simulated detector listens to lease messages, and a member may get only every second renewal. */
+    private static final long DETECTOR_TIMEOUT_NANOS = 5 * SECOND / 6;
+
     private static final int CUTS = 3;
     private static final DowningSettings SETTINGS = new DowningSettings(
             new KeepMajority(""),
@@ -45,7 +48,7 @@ final class HarmlessFaultsRun {
                 0,
                 SETTINGS,
                 0.01,
-                SECOND / 2,
+                DETECTOR_TIMEOUT_NANOS,
                 SECOND,
                 List.of(),
                 false,
