@@ -13,6 +13,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Outcome;
@@ -471,6 +472,35 @@ class RunWorkflowTest {
         assertThat(bid.await(Bid.status()).phase()).isEqualTo(Phase.NEW);
         app.advance(ofMinutes(61));
         assertThat(app.ids(Bid.class)).isEmpty();
+    }
+
+    @Test
+    void a_run_that_is_resent_after_a_passivation_does_not_restart_an_erased_workflow() {
+        EntitySettings settings = EntitySettings.defaults().withPassivateAfter(ofSeconds(1));
+        int forgotten = 0;
+        for (int seed = 1; seed <= 10; seed++) {
+            Set<String> keys = new HashSet<>();
+            try (ApplicationKit kit =
+                    ApplicationKit.of(Node.named("bids").entity(Bid.class, () -> new Bid(keys), settings), seed)) {
+                EntityRef<Bid> waiting = kit.entity(Bid.class, "1");
+                CompletableFuture<Throwable> failure = waiting.ask(Bid.run(Plan.of("pause")), ofMinutes(5))
+                        .handle((plan, thrown) -> thrown instanceof CompletionException ? thrown.getCause() : thrown)
+                        .toCompletableFuture();
+                for (int millis = 0; millis < 5_000 && !kit.trace().contains("stopped before it replied"); millis++) {
+                    kit.advance(Duration.ofMillis(1));
+                }
+                waiting.await(Bid.undo("canceled"));
+                waiting.await(Bid.end());
+
+                waiting.await(Bid.forget());
+                kit.advance(ofMinutes(1));
+
+                assertThat(keys).hasSize(1);
+                assertThat(kit.ids(Bid.class)).isEmpty();
+                forgotten += failure.join() instanceof RequestForgotten ? 1 : 0;
+            }
+        }
+        assertThat(forgotten).as("runs that were resent after the erasure").isPositive();
     }
 
     @Test

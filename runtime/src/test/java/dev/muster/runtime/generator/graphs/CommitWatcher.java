@@ -163,10 +163,19 @@ final class CommitWatcher {
                     run.releases.size() > 1
                             && (run.graph.change() == Change.REORDER
                                     || run.graph.changesExitOfLoop()
+                                    || isStuckAtRemovedBranches(run)
                                     || run.graph.change() == Change.RETIRE_LOOP),
-                    "Only a release that moves a step or ends a loop may leave the next step open",
+                    "Only a release that moves a step, ends a loop or removes performed branches may leave the next step open",
                     run);
         }
+    }
+
+    /** The graph does not show whether the next step replaces a removed one whose branches have taken effect. */
+    private static boolean isStuckAtRemovedBranches(Run run) {
+        String removed = run.graph.steps().get(run.graph.changedIndex()).name;
+        return run.graph.change() == Change.REMOVE
+                && run.attemptedPaths.stream().anyMatch(path -> path.startsWith(removed + "/"))
+                && run.progress().trouble().contains("instead of [" + removed + "]");
     }
 
     private void countPaths(Run run, WorkflowState<?> next) {

@@ -11,6 +11,7 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.UnfinishedWork;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.SagaPhase;
 import java.time.Duration;
@@ -162,7 +163,7 @@ final class GraphWorkload {
         }
     }
 
-    /** A run whose call was interrupted must repeat it at once, or store why it cannot. */
+    /** A run whose call was interrupted must repeat it at once, ask its rate limit for a permit, or store why it cannot. */
     private void requireCallsResumed() {
         Instant restart = app.now();
         Map<Run, Integer> callCounts = new LinkedHashMap<>();
@@ -173,10 +174,18 @@ final class GraphWorkload {
         callCounts.forEach((run, count) -> {
             ledger.countIf(run.callCount > count, GraphPath.CALL_RESUMED_AFTER_RESTART);
             ledger.require(
-                    run.callCount > count || run.lastWrite.isAfter(restart) || isAtRemovedStep(run),
+                    run.callCount > count
+                            || run.lastWrite.isAfter(restart)
+                            || isAskingForPermit(run)
+                            || isAtRemovedStep(run),
                     "An interrupted call must resume at once",
                     run);
         });
+    }
+
+    private boolean isAskingForPermit(Run run) {
+        return UnfinishedWork.describe(cluster).stream()
+                .anyMatch(work -> work.contains("[" + run.id + "] waits for muster-rate-limit"));
     }
 
     /** The reply to a request with a key is stored, even by a child that no longer exists. */

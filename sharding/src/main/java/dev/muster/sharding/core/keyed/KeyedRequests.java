@@ -104,6 +104,10 @@ public record KeyedRequests(TypeProtocol protocol) {
                 return unlessReused(
                         new Answer(reply.answer()), reply.key(), reply.requestName(), copy, request, handlers);
             }
+            if (key.isForRejoin() && !handlers.isRepeatedStart(request)) {
+                return new Answer(EncodedReply.failure(
+                        ReplyStatus.FORGOTTEN, copy.label() + " has finished and was erased before it could reply"));
+            }
             // This check precedes the next one, whose rejection would imply that the request has never run.
             if (stored != null && stored.mayHaveEvictedReply(key) && !handlers.isRepeatedStart(request)) {
                 return forgotten(copy, key, "has discarded replies that are newer than");

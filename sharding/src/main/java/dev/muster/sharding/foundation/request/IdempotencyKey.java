@@ -16,6 +16,8 @@ public record IdempotencyKey(
         String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
     public static final int MAX_LENGTH = 200;
 
+    private static final String REJOIN_PREFIX = "$rejoin/";
+
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
             throw new IllegalArgumentException("the key of a request must have 1 to " + MAX_LENGTH
@@ -27,6 +29,18 @@ public record IdempotencyKey(
     /** Creates a key without a fingerprint. */
     public IdempotencyKey(String text, long firstTriedMillis) {
         this(text, firstTriedMillis, null);
+    }
+
+    /**
+     * Returns the key for resending a request without a key that has already started a process. Such a copy may only
+     * join that process. The time 0 leaves no tombstone, and makes earlier releases treat it like the original.
+     */
+    static IdempotencyKey forRejoin(long uniqueNumber) {
+        return new IdempotencyKey(REJOIN_PREFIX + Long.toHexString(uniqueNumber), 0);
+    }
+
+    public boolean isForRejoin() {
+        return firstTriedMillis == 0 && text.startsWith(REJOIN_PREFIX);
     }
 
     public IdempotencyKey withFingerprint(@Nullable RequestFingerprint newFingerprint) {

@@ -264,7 +264,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     RequestDelivery takeBack() {
         sentTo = null;
         correlationId = 0;
-        return isDone() ? null : delivery;
+        RequestDelivery original = delivery;
+        return isDone() || original == null ? null : toCopy(original);
     }
 
     /**
@@ -423,8 +424,15 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         RequestDelivery toResend = delivery;
         Rejection last = rejection;
         if (toResend != null && last != null && !isDone() && last.decide(Sequel.RESENT)) {
-            target.resend(toResend);
+            target.resend(toCopy(toResend));
         }
+    }
+
+    /** Keeps a copy from starting a process again if that has finished and been erased since the last attempt. */
+    private RequestDelivery toCopy(RequestDelivery original) {
+        return wasParked && original.key() == null && target.protocol().startsProcess(original.request())
+                ? original.withKey(IdempotencyKey.forRejoin(platform().random().nextLong()))
+                : original;
     }
 
     private EntityException retriesExhaustedException(Rejection last) {

@@ -85,6 +85,10 @@ public record RequestDelivery(
         return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace, payloadBytes, isQuery);
     }
 
+    RequestDelivery withKey(DeliveryKey newKey) {
+        return new RequestDelivery(entityType, entityId, request, replyTo, newKey, trace, payloadBytes, isQuery);
+    }
+
     public RequestDelivery asQuery() {
         return new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, true);
     }
