@@ -96,14 +96,14 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     private @Nullable Schedule<?> decode(Advance call) {
         for (EntityType<?> type : types) {
             if (type.name().equals(call.type())) {
-                return decode(call, type);
+                return decodeAs(call, type);
             }
         }
         return null;
     }
 
     @SuppressWarnings("unchecked") // The protocol of a type has only its requests.
-    private <E extends Entity<E>> @Nullable Schedule<E> decode(Advance call, EntityType<E> type) {
+    private <E extends Entity<E>> @Nullable Schedule<E> decodeAs(Advance call, EntityType<E> type) {
         try {
             Object request = protocolOf(entity(type.type(), call.id()))
                     .decodeRequest(new EncodedValue(call.requestName(), new Cbor(call.request())));
@@ -122,7 +122,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     /** An entity that stores nothing cannot recognize a repeated message, so it gets a tell. */
     private <E extends Entity<E>> Persisted<Progress> send(Schedule<E> schedule, Persisted<Progress> write) {
         EntityRef<E> receiver = entity(schedule.type(), schedule.id());
-        if (Stream.of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
+        if (Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
                 .anyMatch(stored -> stored.isAssignableFrom(schedule.type()))) {
             return write.thenSend(receiver, schedule.request());
         }

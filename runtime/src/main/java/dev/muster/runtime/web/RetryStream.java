@@ -21,9 +21,16 @@ public final class RetryStream {
      *     error, because it is no {@code EventSource}
      */
     public static boolean replaces(int status, String method, @Nullable String accept) {
-        return (status == 408 || status == 429 || status >= 500)
-                && method.equals("GET")
-                && accept != null
+        return (status == 408 || status == 429 || status >= 500) && method.equals("GET") && isReconnecting(accept);
+    }
+
+    /** Makes a client over HTTP renew its presence, unless it may not reconnect when its stream ends. */
+    public static ServerSentEvents withRenewals(ServerSentEvents events, @Nullable String accept) {
+        return isReconnecting(accept) ? events.withRenewals() : events;
+    }
+
+    private static boolean isReconnecting(@Nullable String accept) {
+        return accept != null
                 && accept.strip()
                         .toLowerCase(Locale.ROOT)
                         .replace("; muster-socket=1", "")

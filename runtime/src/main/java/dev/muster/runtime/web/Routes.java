@@ -182,12 +182,17 @@ public final class Routes {
      * cannot set the {@code Last-Event-ID} header may send the query parameter {@code lastEventId} instead.
      */
     public Routes events(String path, EventsHandler handler) {
-        StreamRoute.Source source =
-                (request, isOnSocket) -> Objects.requireNonNull(handler.open(request), "the handler returned null")
-                        .forTransport(isOnSocket)
-                        .open(request.header("Last-Event-ID")
-                                .or(() -> request.query("lastEventId"))
-                                .orElse(null));
+        StreamRoute.Source source = (request, isOnSocket) -> {
+            ServerSentEvents events = Objects.requireNonNull(handler.open(request), "the handler returned null");
+            String lastEventId = request.header("Last-Event-ID")
+                    .or(() -> request.query("lastEventId"))
+                    .orElse(null);
+            // A WebSocket notices a silent client by itself.
+            return isOnSocket
+                    ? events.open(lastEventId)
+                    : RetryStream.withRenewals(events, request.header("Accept").orElse(null))
+                            .open(lastEventId);
+        };
         return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
     }
 

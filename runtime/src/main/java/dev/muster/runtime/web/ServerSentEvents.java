@@ -91,8 +91,9 @@ public final class ServerSentEvents {
      * <p>The session starts when the stream is subscribed to, and ends with the stream. The first list already contains
      * it. Every client of the room sees all keys and all metadata.
      *
-     * <p>Over HTTP, a client that has lost its network looks like an idle one. So after 45 to 60 seconds, the stream
+     * <p>Over HTTP, a client that has lost its network looks like an idle one. So after 45 to 60 seconds, a browser's stream
      * sends the event {@code renew} and ends, and the session stays for five more seconds while the client reconnects.
+     * A client counts as a browser if it accepts only {@code text/event-stream}.
      *
      * <p>A node builds at most four lists a second for a room, encodes each once, and lets a slow client skip to the
      * newest. The traffic still grows with the number of clients times the number of members, so for more than a few
@@ -106,13 +107,14 @@ public final class ServerSentEvents {
         Objects.requireNonNull(room, "the room must not be null");
         Presence.requireValidSession(key, metadata);
         Map<String, String> copy = Map.copyOf(metadata);
-        return of(new PresenceSubscription.Source(room, key, copy, PresenceSubscription.MAX_AGE));
+        return of(new PresenceSubscription.Source(room, key, copy, null));
     }
 
-    /** A WebSocket notices a silent client by itself. */
-    ServerSentEvents forTransport(boolean isOnSocket) {
-        return isOnSocket && source instanceof PresenceSubscription.Source joining
-                ? of(new PresenceSubscription.Source(joining.topic(), joining.key(), joining.metadata(), null))
+    /** Returns the events for a client that reconnects when its stream ends. */
+    ServerSentEvents withRenewals() {
+        return source instanceof PresenceSubscription.Source joining
+                ? of(new PresenceSubscription.Source(
+                        joining.topic(), joining.key(), joining.metadata(), PresenceSubscription.MAX_AGE))
                 : this;
     }
 

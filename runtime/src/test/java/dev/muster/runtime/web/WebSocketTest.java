@@ -264,6 +264,15 @@ class WebSocketTest {
     }
 
     @Test
+    void only_a_client_that_reconnects_has_to_renew_its_presence() {
+        ServerSentEvents events = ServerSentEvents.joining(node.presence("r"), "ann");
+
+        assertThat(RetryStream.withRenewals(events, null)).isSameAs(events);
+        assertThat(RetryStream.withRenewals(events, "*/*")).isSameAs(events);
+        assertThat(RetryStream.withRenewals(events, "text/event-stream")).isNotSameAs(events);
+    }
+
+    @Test
     void presence_over_http_has_to_be_renewed() {
         List<Object> received = new CopyOnWriteArrayList<>();
         new PresenceSubscription.Source(node.presence("h"), "ann", Map.of(), Duration.ofSeconds(1))

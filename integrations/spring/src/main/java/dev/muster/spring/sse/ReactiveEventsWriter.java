@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.web.EventWriter;
+import dev.muster.runtime.web.RetryStream;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
 import java.io.IOException;
@@ -75,7 +76,9 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
         String header = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
         String lastEventId =
                 header != null ? header : request.getQueryParams().getFirst(ClientStreams.LAST_EVENT_ID_PARAMETER);
-        return Mono.from(body).flatMap(source -> send(source.open(lastEventId), response));
+        String accept = request.getHeaders().getFirst("Accept");
+        return Mono.from(body)
+                .flatMap(source -> send(RetryStream.withRenewals(source, accept).open(lastEventId), response));
     }
 
     /** Streams events as the body of a response. */
