@@ -1039,7 +1039,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
          *
          * <p>A stored entity gets the request exactly once, as an outbox message, and any other at most once. If the
          * whole cluster was down for one or more occurrences, the request is sent once when it is back. A release can
-         * change or remove the schedule. The node needs a store.
+         * change or remove the schedule. The node needs a store, and must host at least one entity type.
          *
          * @param name the key under which the progress is stored: 1 to 100 letters, digits, '_', '.' or '-'
          * @param cron as for a recurring reminder

@@ -161,4 +161,16 @@ class SchedulesTest {
                             () -> assertThat(log).filteredOn("start"::equals).hasSize(9));
         }
     }
+
+    @Test
+    void a_schedule_does_not_turn_a_call_only_member_into_a_host(@TempDir Path data) {
+        Node.Builder caller = Node.named("jobs")
+                .data(data)
+                .calls(Job.class, Job::new)
+                .schedule("job", "0 * * * *", ZoneOffset.UTC, Job.class, "j", new Job.Run());
+
+        assertThatThrownBy(() -> caller.start().close())
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContaining("declare it on the hosts");
+    }
 }

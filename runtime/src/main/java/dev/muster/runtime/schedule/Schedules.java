@@ -16,6 +16,7 @@ import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.PollTarget;
+import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
@@ -70,6 +71,11 @@ public record Schedules(List<Singleton<?>> singletons, List<Schedule<?>> schedul
         for (Schedule<?> schedule : schedules) {
             String subject = "the schedule [" + schedule.name() + "]";
             String typeName = typeNameOf(schedule);
+            if (hosted.stream()
+                    .allMatch(type -> type.type() == ScheduleEntity.class || type.type() == TopicEntity.class)) {
+                throw new StartFailure(
+                        subject + " would turn this call-only member into a host; declare it on the hosts");
+            }
             try {
                 EntityTypeAccess.get().protocolOf(protocol, typeName).encodeRequest(schedule.request());
             } catch (UnserializableMessage e) {
