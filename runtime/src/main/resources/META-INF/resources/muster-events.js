@@ -15,6 +15,7 @@ const USE_HTTP = 421;
 const isPermanent = (status) => status === 204 || (status >= 400 && status < 500 && ![404, 408, 429].includes(status));
 const withJitter = (millis) => millis * (0.5 + Math.random() / 2);
 const encoder = new TextEncoder();
+const streams = new EventTarget();
 
 /**
  * Listens to a stream, and returns a function that stops listening.
@@ -108,6 +109,7 @@ export function listen(url, handlers, options = {}) {
   }
 
   const { signal } = lifetime;
+  streams.addEventListener("reconnect", () => attempt?.abort(), { signal });
   addEventListener("pagehide", disconnect, { signal });
   addEventListener("pageshow", (event) => event.persisted && connect(), { signal });
   addEventListener("online", connect, { signal }); // The old connection may be dead without having reported it.
@@ -168,6 +170,7 @@ export function reconnect() {
   for (const socket of [...sockets]) {
     socket.close();
   }
+  streams.dispatchEvent(new Event("reconnect")); // Some may be on HTTP.
 }
 
 const overHttp = (address, request, options) =>

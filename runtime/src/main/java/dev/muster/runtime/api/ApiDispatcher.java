@@ -64,7 +64,8 @@ public final class ApiDispatcher implements AutoCloseable {
             ApiRequest http,
             RequestBodies.Charge charge,
             Supplier<Tracer.@Nullable Parent> parent,
-            CompletionStage<?> gone) {}
+            CompletionStage<?> gone,
+            Instant receivedAt) {}
 
     /** Creates a dispatcher that refuses requests until it is {@linkplain #open opened}. */
     public ApiDispatcher(Node node, ApiDefinition definition) {
@@ -201,7 +202,7 @@ public final class ApiDispatcher implements AutoCloseable {
             charge.close();
             return CompletableFuture.completedStage(refuse(ApiProblem.ofUnsent(e), request.method(), caller));
         }
-        return start(new Admitted(request, charge, parent, gone));
+        return start(new Admitted(request, charge, parent, gone, Instant.now()));
     }
 
     /** Attaches the later steps first, so that none of them can run on the calling thread. */
@@ -264,7 +265,7 @@ public final class ApiDispatcher implements AutoCloseable {
             throw ApiProblem.invalid(String.valueOf(invalidId.getMessage()));
         }
         Duration timeout = RequestParser.parseTimeout(caller);
-        Idempotency idempotency = Idempotency.parse(caller, Instant.now());
+        Idempotency idempotency = Idempotency.parse(caller, call.receivedAt());
         if (idempotency != null && !operation.acceptsIdempotencyKey()) {
             throw ApiProblem.invalid(
                     target.type() + " stores nothing, so it cannot honor an " + Idempotency.KEY_HEADER);

@@ -2,7 +2,6 @@ package dev.muster.runtime.http;
 
 import java.time.Instant;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** The header with which a page dates its first attempt. It is a duration, because a browser's clock is often wrong. */
 public final class RetryAge {
@@ -13,12 +12,10 @@ public final class RetryAge {
     private RetryAge() {}
 
     /** Returns the time of the first attempt, or throws {@link IllegalArgumentException} if the header is malformed. */
-    public static Instant toFirstTried(@Nullable String header, Instant now) {
-        if (header == null) {
-            return now;
-        } else if (!MILLIS.matcher(header).matches()) {
+    public static Instant toFirstTried(String header, Instant receivedAt) {
+        if (!MILLIS.matcher(header).matches()) {
             throw new IllegalArgumentException(HEADER + " must be a number of milliseconds");
         }
-        return now.minusMillis(Long.parseLong(header));
+        return receivedAt.minusMillis(Long.parseLong(header));
     }
 }

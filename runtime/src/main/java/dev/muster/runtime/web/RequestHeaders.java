@@ -1,5 +1,7 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.RetryAge;
+import java.time.Instant;
 import java.util.AbstractMap;
 import java.util.Collections;
 import java.util.Map;
@@ -12,12 +14,19 @@ final class RequestHeaders extends AbstractMap<String, String> {
     static final String KEY = "Idempotency-Key";
 
     private final Map<String, String> byName;
+    private final Instant receivedAt = Instant.now();
     private volatile boolean wasKeyRead;
 
     RequestHeaders(Map<String, String> headers) {
         Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         ignoringCase.putAll(headers);
         byName = Collections.unmodifiableMap(ignoringCase);
+    }
+
+    /** A retry's age counts back from its arrival, because it may then wait for a thread or in its handler. */
+    Instant firstTried() {
+        String age = byName.get(RetryAge.HEADER);
+        return age == null ? Instant.now() : RetryAge.toFirstTried(age, receivedAt);
     }
 
     boolean hasUnreadKey() {

@@ -1,11 +1,9 @@
 package dev.muster.runtime.web;
 
-import dev.muster.runtime.http.RetryAge;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.OnceRef;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +55,7 @@ public record WebRequest(
     public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
         String key = header(RequestHeaders.KEY)
                 .orElseThrow(() -> new HttpProblem(400, "this request requires an Idempotency-Key header"));
-        return entity.once(key, RetryAge.toFirstTried(headers.get(RetryAge.HEADER), Instant.now()));
+        return entity.once(key, ((RequestHeaders) headers).firstTried());
     }
 
     /** Omits the headers, because they may contain credentials. */

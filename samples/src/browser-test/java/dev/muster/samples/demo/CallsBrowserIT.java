@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests as whom and how often the shipped script sends a request, and when it uses a socket. */
 @Tag("slow")
@@ -61,11 +63,18 @@ class CallsBrowserIT {
                 "/as/{user}",
                 request -> WebResponse.noContent()
                         .with("Set-Cookie", "user=" + request.parameter("user") + "; Path=/; HttpOnly"));
+        routes.events(
+                "/me",
+                request -> ServerSentEvents.joining(
+                        self.presence("users"), request.header("Cookie").orElseThrow()));
         routes.post("/who", request -> WebResponse.text(request.header("Cookie").orElse("nobody")));
         routes.post("/keyless", request -> WebResponse.problem(503, "run " + runs.incrementAndGet()));
         routes.post("/busy", request -> {
             EntityRef<Tally> tally = self.entity(Tally.class, "t");
             boolean isFirst = runs.incrementAndGet() == 1;
+            if (!isFirst && request.query().containsKey("slow")) {
+                Thread.sleep(4000); // Longer than the margin in the retry's age.
+            }
             request.once(tally).await(new Tally.Add(1));
             for (int other = 0; isFirst && other < 210; other++) {
                 tally.once("other-" + other).await(new Tally.Add(0));
@@ -83,7 +92,7 @@ class CallsBrowserIT {
         Page page = CHROMIUM.open(address);
         return page.evaluate("""
                 async () => {
-                  const { call, listen } = await import("/muster-events.js");
+                  const { call, listen, reconnect } = await import("/muster-events.js");
                   const join = () => new Promise((resolve, reject) => {
                     listen("/room?name=é", { message: () => resolve("joined") });
                     setTimeout(() => reject(new Error("no event")), 30000);
@@ -119,9 +128,10 @@ class CallsBrowserIT {
         assertThat(runs).hasValue(1);
     }
 
-    @Test
-    void a_retry_has_no_effect_after_a_busy_entity_has_discarded_its_key() {
-        run(start("direct"), "await call('/busy');");
+    @ParameterizedTest
+    @ValueSource(strings = {"/busy", "/busy?slow=1"})
+    void a_retry_has_no_effect_after_a_busy_entity_has_discarded_its_key(String path) {
+        run(start("direct"), "await call('" + path + "');");
 
         assertThat(runs).hasValue(2);
         assertThat(node.entity(Tally.class, "t").await(new Tally.Add(0))).isEqualTo(1);
@@ -164,5 +174,23 @@ class CallsBrowserIT {
                 window.WebSocket = class extends WebSocket { send() { this.close(); } };
                 return join();
                 """)).isEqualTo("joined");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "off"})
+    void reconnect_reopens_a_stream_with_the_current_cookies(String sockets) {
+        assertThat(run(start(sockets), """
+                let onEvent;
+                const see = (user) => new Promise((resolve) => {
+                  onEvent = (event) => JSON.stringify(event).includes(`user=${user}`) && resolve(user);
+                  setTimeout(() => resolve("nobody"), 15000);
+                });
+                await call("/as/ann");
+                listen("/me", { message: (event) => onEvent(event) });
+                const before = await see("ann");
+                await call("/as/bob");
+                reconnect();
+                return `${before} ${await see("bob")}`;
+                """)).isEqualTo("ann bob");
     }
 }
