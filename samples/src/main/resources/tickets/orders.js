@@ -1,6 +1,6 @@
 // The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
-import { call, listen } from "./muster-events.js";
-import { element, showConnection } from "./page.js";
+import { call } from "./muster-events.js";
+import { element, listenWhileVisible, showConnection } from "./page.js";
 
 const STAGES = {
   HELD: "Held",
@@ -22,7 +22,7 @@ function watchPage(newTokens) {
   element("newer").disabled = tokens.length === 0;
   element("older").disabled = true;
   stopWatching();
-  stopWatching = listen(`/live/orders?${query}`, {
+  stopWatching = listenWhileVisible(`/live/orders?${query}`, {
     message: showPage,
     disconnected: () => showConnection("doubt", "Reconnecting…"),
     // A release that changes the view's indexes may refuse the tokens of the previous one.

@@ -1,6 +1,6 @@
 // The seat map. Buttons only send requests; seats and the order's status change when a watch reports it.
-import { call, listen } from "./muster-events.js";
-import { element, showConnection } from "./page.js";
+import { call } from "./muster-events.js";
+import { element, listenWhileVisible, showConnection } from "./page.js";
 
 const newId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
 // The customer and the orders last as long as the tab, so that a reload loses nothing.
@@ -46,7 +46,7 @@ function watchOrder(order) {
   unwatchOrder();
   openOrder = order;
   element("checkout").disabled = element("release").disabled = true;
-  stopWatchingOrder = listen(`/orders/${order}/status`, { message: showOrder });
+  stopWatchingOrder = listenWhileVisible(`/orders/${order}/status`, { message: showOrder });
   showSeats();
 }
 
@@ -124,7 +124,7 @@ element("hold").onclick = async () => {
 addEventListener("focus", () => openOrder && !stopWatchingOrder && !isRequestPending && watchOrder(openOrder));
 saveSession();
 showBalance();
-listen("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
+listenWhileVisible("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
 if (session.orders.length) {
   watchOrder(session.orders.at(-1));
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import dev.muster.samples.demo.ShopCluster.Shop;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -101,5 +102,37 @@ class OrderListBrowserIT {
 
     private static String[] seatsDownFrom(int highest, int count) {
         return IntStream.range(0, count).mapToObj(i -> "A" + (highest - i)).toArray(String[]::new);
+    }
+
+    @Test
+    void hidden_tabs_leave_their_connections_to_others_where_no_socket_is_offered(@TempDir Path directory)
+            throws Exception {
+        try (ShopCluster cluster = new ShopCluster(directory)) {
+            cluster.addNode();
+            URI shop = cluster.liveNodes().get(0).page();
+            Page first = CHROMIUM.open(shop);
+            first.context().addInitScript("window.WebSocket = undefined");
+            first.reload();
+
+            Page tab = first;
+            for (int number = 0; number < 14; number++) {
+                setHidden(tab, true);
+                tab = CHROMIUM.openTab(first.context(), shop.resolve(number % 2 == 0 ? "/orders.html" : "/"));
+                assertThat(tab.locator("#connection")).hasText("Live");
+            }
+            cluster.hold("jazz", "A1");
+            setHidden(first, false);
+
+            assertThat(first.getByLabel("A1")).isDisabled();
+        }
+    }
+
+    /** A headless browser never hides a tab. */
+    private static void setHidden(Page tab, boolean isHidden) {
+        tab.evaluate("""
+                (value) => {
+                  Object.defineProperty(document, "hidden", { value, configurable: true });
+                  document.dispatchEvent(new Event("visibilitychange"));
+                }""", isHidden);
     }
 }
