@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.build.Seeds;
@@ -21,6 +22,11 @@ class GeneratedViewsTest {
     @Test
     void a_few_generated_views_keep_all_guarantees() {
         assertThat(SEARCH.searchConfiguredRange(Seeds.share(15))).isEmpty();
+    }
+
+    @Test
+    void a_query_fails_if_a_later_write_replaces_its_included_row_with_a_failure() {
+        assertThatCode(() -> run(2839, PlantedFault.NONE)).doesNotThrowAnyException();
     }
 
     @Test

@@ -58,14 +58,13 @@ final class LocalView<R> {
 
     CompletionStage<ViewPage<R>> page(PageRequest request, List<String> includedIds) {
         return toCaller(
-                queryIncluding(includedIds, table -> request.scan(host.store(), table)),
+                answer(includedIds, table -> request.scan(host.store(), table)),
                 answer -> request.toPage(definition, answer));
     }
 
     CompletionStage<Long> count(QueryPlan plan, List<String> includedIds) {
         List<Range> ranges = plan.rangesAfter("");
-        return toCaller(
-                queryIncluding(includedIds, table -> host.store().count(table, plan.index(), ranges)), Answer::value);
+        return toCaller(answer(includedIds, table -> host.store().count(table, plan.index(), ranges)), Answer::value);
     }
 
     LivePublisher<ViewPage<R>> watch(PageRequest request, List<String> includedIds) {
@@ -103,6 +102,15 @@ final class LocalView<R> {
         return entityIds.isEmpty()
                 ? completedFuture(true)
                 : queryIncluding(entityIds, table -> completedFuture(Optional.of(true)));
+    }
+
+    /** A later write may have replaced an included row with a failure before the query ran, which must then fail. */
+    private <T> CompletableFuture<Answer<T>> answer(
+            List<String> includedIds, Function<Long, CompletableFuture<Optional<Answer<T>>>> query) {
+        return queryIncluding(includedIds, query)
+                .thenCompose(answer -> answer.problemCount() == 0
+                        ? completedFuture(answer)
+                        : include(includedIds).thenApply(checked -> answer));
     }
 
     /** Runs a query on the ready table, and once more if that has been replaced. */

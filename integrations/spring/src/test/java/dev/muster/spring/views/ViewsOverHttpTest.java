@@ -151,7 +151,7 @@ class ViewsOverHttpTest {
     }
 
     private void start(String stack, String... profiles) {
-        context = new SpringApplicationBuilder(Auctions.class)
+        context = new SpringApplicationBuilder(Auctions.class, Sellers.class)
                 .profiles(profiles)
                 .run(
                         "--server.address=127.0.0.1",
