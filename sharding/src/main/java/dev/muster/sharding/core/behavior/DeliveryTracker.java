@@ -30,7 +30,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +45,8 @@ import org.jspecify.annotations.Nullable;
 public final class DeliveryTracker {
     /** How far a caller's clock may be ahead of this node's clock. */
     public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    private static final long MICROS_PER_MILLI = 1_000;
 
     /**
      * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
@@ -230,8 +231,7 @@ public final class DeliveryTracker {
         }
         if (deliveryState != null || !entries.isEmpty() || !answered.isEmpty()) {
             getOrCreateState().expireReplies(nowMillis);
-            pendingChanges =
-                    getOrCreateState().prepareWrite(entries, answered, TimeUnit.MILLISECONDS.toMicros(nowMillis));
+            pendingChanges = getOrCreateState().prepareWrite(entries, answered, nowMillis * MICROS_PER_MILLI);
         }
         return pendingChanges;
     }
@@ -383,7 +383,9 @@ public final class DeliveryTracker {
             return wakeMillis;
         }
         long backoffNanos = outbox.nanosUntilNextRetry(nowNanos);
-        long backoffMillis = backoffNanos == Long.MAX_VALUE ? 0 : TimeUnit.NANOSECONDS.toMillis(backoffNanos);
+        long backoffMillis = backoffNanos == Long.MAX_VALUE
+                ? 0
+                : Duration.ofNanos(backoffNanos).toMillis();
         return Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS + backoffMillis);
     }
 
@@ -407,7 +409,7 @@ public final class DeliveryTracker {
      * by that entity, so its sender must confirm it before it is handled.
      */
     public void startNewGeneration(Instant now) {
-        long micros = TimeUnit.MILLISECONDS.toMicros(now.plus(MAX_CLOCK_SKEW).toEpochMilli());
+        long micros = now.plus(MAX_CLOCK_SKEW).toEpochMilli() * MICROS_PER_MILLI;
         restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
     }
 
