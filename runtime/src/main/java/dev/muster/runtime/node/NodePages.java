@@ -85,7 +85,7 @@ public final class NodePages {
                 tls == null ? null : tls::createEngine);
         server = started;
         hooks.closeLast().accept(started);
-        hooks.closeFirst().accept(() -> NodeRoutes.drain(started));
+        hooks.closeFirst().accept(started::drain);
     }
 
     public URI address() {

@@ -41,9 +41,4 @@ public final class NodeRoutes {
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();
     }
-
-    /** Begins a graceful stop that breaks no request. */
-    public static void drain(WebServer server) throws InterruptedException {
-        server.stopListeningAndDrain();
-    }
 }

@@ -116,10 +116,4 @@ public final class WebServer implements AutoCloseable {
         server.close();
         service.close();
     }
-
-    /** Like {@link #drain}, but refuses connections instead of requests. Proxies and clients then choose another node. */
-    void stopListeningAndDrain() throws InterruptedException {
-        server.beginDrain();
-        drain();
-    }
 }

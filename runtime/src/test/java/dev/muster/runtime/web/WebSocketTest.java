@@ -1,7 +1,6 @@
 package dev.muster.runtime.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
@@ -10,7 +9,6 @@ import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -322,16 +320,19 @@ class WebSocketTest {
     }
 
     @Test
-    void a_stopping_server_serves_its_open_connections_and_sends_sockets_away() throws Exception {
+    void a_stopping_server_sends_sockets_away_and_still_answers_health_checks() throws Exception {
         try (WebServer server = NodeRoutes.startServer("127.0.0.1", 0, List.of(), table, SocketPolicy.ON, null);
                 RawSocket socket = new RawSocket(server.address().resolve("/muster/socket"))) {
             socket.send("1 GET /room/g\n\n");
             await().atMost(PATIENCE).until(() -> node.presence("g").count().sessions() == 1);
 
-            NodeRoutes.drain(server);
+            server.drain();
 
             await().atMost(PATIENCE).until(() -> socket.receive().equals("0 C\n"));
-            assertThatThrownBy(() -> new RawSocket(server.address()).close()).isInstanceOf(ConnectException.class);
+            HttpRequest probe =
+                    HttpRequest.newBuilder(server.address().resolve("/live")).build();
+            assertThat(HTTP.send(probe, HttpResponse.BodyHandlers.discarding()).statusCode())
+                    .isEqualTo(200);
         }
     }
 }
