@@ -205,6 +205,7 @@ public final class JournalConnection implements AutoCloseable {
      * journal before changing anything in it.
      */
     private static JournalConnection connect(SqliteSettings settings, SQLiteConfig config) throws SQLException {
+        config.setGetGeneratedKeys(false); // The driver would run a second statement after each INSERT.
         SQLiteConnection connection = SqliteConnections.open(settings.file(), config);
         try {
             connection.setBusyTimeout(NATIVE_BUSY_TIMEOUT_MILLIS);
