@@ -4,12 +4,13 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * A Muster node, used through the public API. Apart from timeouts, the only setting that differs from the default is
- * the entity capacity.
+ * A Muster node, used through the public API. Apart from timeouts, only the entity capacity differs from the
+ * default, and shards do not move because of their load, which would turn remote entities into local ones.
  */
 final class MusterSubject implements SubjectNode {
     /** Effectively unlimited, because Pekko does not limit the number of active entities either. */
@@ -28,6 +29,7 @@ final class MusterSubject implements SubjectNode {
                 .host(nodeConfig.endpoint().host())
                 .port(nodeConfig.endpoint().port())
                 .seeds(nodeConfig.seed().address())
+                .settings(Map.of("muster.load-balancing.enabled", false))
                 .shards(nodeConfig.shards())
                 .data(nodeConfig.dataDirectory())
                 .entity(
