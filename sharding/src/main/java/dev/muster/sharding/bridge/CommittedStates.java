@@ -121,7 +121,7 @@ public final class CommittedStates {
         try {
             return state == null
                     ? 0
-                    : protocol.encodeStateForDisplay(state).cbor().size();
+                    : protocol.encodeStateUnchecked(state).cbor().size();
         } catch (RuntimeException unserializable) {
             return Integer.MAX_VALUE;
         }

@@ -151,7 +151,7 @@ public final class StoredEntityInspector {
         try {
             JsonNode json = state == null
                     ? null
-                    : toJson(protocol.encodeStateForDisplay(state)).json();
+                    : toJson(protocol.encodeStateUnchecked(state)).json();
             return new RebuiltState(json, result.sequenceNr(), result.fault(), result.isEmpty());
         } catch (UnserializableMessage tooLarge) {
             return new RebuiltState(null, result.sequenceNr(), tooLarge.getMessage(), false);

@@ -109,12 +109,19 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
      * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
      */
     void requireStorable(WorkflowState<?> state) {
-        EncodedValue encoded = protocol.encodeState(state);
+        requireWithinLimit(protocol.encodeState(state));
+    }
+
+    /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */
+    void requireSmallEnough(WorkflowState<?> state) {
+        requireWithinLimit(protocol.encodeStateUnchecked(state));
+    }
+
+    private void requireWithinLimit(EncodedValue encoded) {
         if (encoded.cbor().size() > MAX_STATE_BYTES) {
             throw new UnserializableMessage("the state of " + workflow + " has "
                     + encoded.cbor().size() + " bytes, more than the " + MAX_STATE_BYTES + " that can be stored");
         }
-        protocol.decodeState(encoded);
     }
 
     /** Returns a non-empty description of a failure, even if the exception's own {@code toString} throws. */

@@ -234,12 +234,12 @@ final class Transition<P> {
     /** Returns false if the new plan can be stored only without the pinned ones, and throws if it cannot at all. */
     private boolean tryPinning(P newPlan, PinnedPlans pinned) {
         try {
-            context.invoker().requireStorable(before.withPlan(newPlan).withSaga(main.saga(), decisions(pinned)));
+            context.invoker().requireSmallEnough(before.withPlan(newPlan).withSaga(main.saga(), decisions(pinned)));
             pinnedPlans = pinned;
             return true;
         } catch (UnserializableMessage unstorable) {
             context.invoker()
-                    .requireStorable(
+                    .requireSmallEnough(
                             before.withPlan(newPlan).withSaga(main.saga(), decisions(new PinnedPlans(List.of()))));
             return false;
         }

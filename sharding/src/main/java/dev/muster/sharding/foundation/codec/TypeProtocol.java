@@ -438,8 +438,8 @@ public final class TypeProtocol {
         return states.encodeCurrent(name, value);
     }
 
-    /** Encodes a state only to show it, so it need not be read back whole. */
-    public EncodedValue encodeStateForDisplay(Object value) {
+    /** Encodes a state only to show or measure it, so it need not be read back whole. */
+    public EncodedValue encodeStateUnchecked(Object value) {
         return states.encodeCurrent(name, value, TypeCodec::encode);
     }
 
