@@ -110,6 +110,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
+        host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
 

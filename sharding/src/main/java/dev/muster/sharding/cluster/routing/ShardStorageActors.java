@@ -54,6 +54,11 @@ public final class ShardStorageActors {
         }
     }
 
+    /** Passes an entity's command to the wake-up schedule. Unlike the other methods, this one is thread safe. */
+    public void sendWakeupCommand(Object command) {
+        wakeups.submit(command);
+    }
+
     /** Handles a message to the owner actor, or returns false if it is not about storage. */
     public boolean tryHandle(Object message) {
         if (message instanceof RememberedEntitiesActor.Add add) {

@@ -5,9 +5,11 @@ import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;
@@ -25,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * been reported. Those that it leaves unanswered go to its successor. A registration therefore fails only because of a
  * store operation that began after it, or because the node has no lease.
  *
- * <p>The owner actor passes the messages that it does not handle itself to {@link #tryHandle}. Not thread safe.
+ * <p>The owner actor passes the messages that it does not handle itself to {@link #tryHandle}. Entities call
+ * {@link #submit} on their own threads, because waking the owner actor would cost more than the command itself.
  */
 final class WakeupScheduleClient {
     private static final Duration MIN_INITIAL_DELAY = Duration.ofMillis(500);
@@ -45,9 +48,14 @@ final class WakeupScheduleClient {
      */
     private final Set<PendingRegistration> pendingRegistrations = Collections.synchronizedSet(new LinkedHashSet<>());
 
+    /** The commands that have found no actor, and those that must not overtake them. */
+    private final Queue<Object> waitingCommands = new ArrayDeque<>();
+
+    /** Only the owner actor changes it, and only while it holds this object's lock. */
     private @Nullable ActorRef scheduleActor;
 
     private enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        COMMANDS_WAITING,
         LOOK,
         FOUND,
         LOOKUP_FAILED,
@@ -81,18 +89,23 @@ final class WakeupScheduleClient {
         timers.startSingleTimer(Signal.LOOK, Signal.LOOK, Duration.ofMillis(delayMillis));
     }
 
+    /** Sends a command to the schedule. Commands arrive in the order of these calls. Thread safe. */
+    synchronized void submit(Object command) {
+        if (scheduleActor != null && waitingCommands.isEmpty()) {
+            forward(command);
+            return;
+        }
+        waitingCommands.add(command);
+        if (waitingCommands.size() == 1) {
+            context.self().tell(Signal.COMMANDS_WAITING, ActorRef.noSender());
+        }
+    }
+
     /** Handles a message that concerns the wake-up schedule. Returns false for any other message. */
-    boolean tryHandle(Object message) {
-        if (message instanceof Register registration) {
-            PendingRegistration pending = new PendingRegistration(registration);
-            pending.hasNewActor = scheduleActor == null;
-            pendingRegistrations.add(pending);
-            send(pending);
-        } else if (message instanceof WakeupScheduleActor.Reschedule
-                || message instanceof WakeupScheduleActor.ActivationFailed) {
-            if (scheduleActor
-                    != null) { // Otherwise a stored schedule, if there is one, just activates the entity once more.
-                scheduleActor.tell(message, context.self());
+    synchronized boolean tryHandle(Object message) {
+        if (message == Signal.COMMANDS_WAITING) {
+            while (!waitingCommands.isEmpty()) {
+                forward(waitingCommands.remove());
             }
         } else if (message == Signal.LOOK) {
             checkForSnapshot();
@@ -106,6 +119,17 @@ final class WakeupScheduleClient {
             return false;
         }
         return true;
+    }
+
+    private void forward(Object command) {
+        if (command instanceof Register registration) {
+            PendingRegistration pending = new PendingRegistration(registration);
+            pending.hasNewActor = scheduleActor == null;
+            pendingRegistrations.add(pending);
+            send(pending);
+        } else if (scheduleActor != null) { // Otherwise a stored schedule just activates the entity once more.
+            scheduleActor.tell(command, context.self());
+        }
     }
 
     private void send(PendingRegistration pending) {

@@ -27,6 +27,7 @@ public final class ShardContext {
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
+    private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
     private volatile boolean isQuiescing;
     private volatile boolean isStopping;
     private volatile long stoppingSinceNanos;
@@ -115,19 +116,23 @@ public final class ShardContext {
         return entities.platform().nanoTime() - stoppingSinceNanos;
     }
 
+    public void sendWakeupCommandsTo(Consumer<Object> receiver) {
+        wakeupSchedule = receiver;
+    }
+
     /** Stores a time by which the entity must be woken, and passes null or the failure to {@code whenStored}. */
     void registerWakeup(String entityId, long wakeupMillis, Consumer<@Nullable Throwable> whenStored) {
-        tellOwner(new WakeupScheduleActor.Register(entityId, wakeupMillis, whenStored));
+        wakeupSchedule.accept(new WakeupScheduleActor.Register(entityId, wakeupMillis, whenStored));
     }
 
     /** Replaces the entity's entry in the wake-up schedule with the given time. */
     void rescheduleWakeup(String entityId, long wakeupMillis) {
-        tellOwner(new WakeupScheduleActor.Reschedule(entityId, wakeupMillis));
+        wakeupSchedule.accept(new WakeupScheduleActor.Reschedule(entityId, wakeupMillis));
     }
 
     /** Repeats the scheduled wake-up that has activated the entity, if one has, after a delay. */
     void retryWakeupLater(String entityId) {
-        tellOwner(new WakeupScheduleActor.ActivationFailed(entityId));
+        wakeupSchedule.accept(new WakeupScheduleActor.ActivationFailed(entityId));
     }
 
     void tellOwner(Object message) {

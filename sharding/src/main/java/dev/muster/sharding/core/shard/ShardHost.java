@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -85,6 +86,11 @@ public final class ShardHost {
     /** Returns the semaphore that limits concurrent wake-ups of this entity type on the node. */
     public Semaphore wakeupPermits() {
         return entities.wakeupPermits();
+    }
+
+    /** Lets commands for the wake-up schedule bypass the owner actor. Must be called before any entity is active. */
+    public void sendWakeupCommandsTo(Consumer<Object> receiver) {
+        shard.sendWakeupCommandsTo(receiver);
     }
 
     /** Sets the action that {@link #stopAndAwait} runs first. */

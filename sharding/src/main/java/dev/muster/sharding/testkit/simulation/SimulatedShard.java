@@ -196,6 +196,7 @@ public final class SimulatedShard {
         @Override
         public void preStart() {
             if (node.isRunning() && !node.isRemoved()) {
+                ownHost.sendWakeupCommandsTo(this::sendWakeupCommand);
                 storageActors.start();
                 host = ownHost;
                 isHandingOff = false;
@@ -228,13 +229,13 @@ public final class SimulatedShard {
                     .match(
                             ShardHost.AllPassivated.class,
                             passivated -> getContext().stop(getSelf()))
-                    .matchAny(this::handleStorageMessage)
+                    .matchAny(storageActors::tryHandle)
                     .build();
         }
 
-        private void handleStorageMessage(Object message) {
-            if (!node.cluster().application().tryHandleWakeupCommand(message)) {
-                storageActors.tryHandle(message);
+        private void sendWakeupCommand(Object command) {
+            if (!node.cluster().application().tryHandleWakeupCommand(command)) {
+                storageActors.sendWakeupCommand(command);
             }
         }
     }
