@@ -74,9 +74,11 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             return new KeepResult<>(plan, describeFailure(thrown), false);
         }
         try {
-            if (Arrays.equals(encoded, encodePlan(newPlan))) {
+            byte[] newEncoded = encodePlan(newPlan);
+            if (Arrays.equals(encoded, newEncoded)) {
                 return new KeepResult<>(plan, null, false);
             }
+            decodePlan(newEncoded); // Only decoding proves that recovery will succeed.
             return checkChange.test(newPlan, encoded)
                     ? new KeepResult<>(newPlan, null, false)
                     : new KeepResult<>(
@@ -109,7 +111,9 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
      * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
      */
     void requireStorable(WorkflowState<?> state) {
-        requireWithinLimit(protocol.encodeState(state));
+        EncodedValue encoded = protocol.encodeState(state);
+        requireWithinLimit(encoded);
+        protocol.decodeState(encoded);
     }
 
     /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */

@@ -38,7 +38,7 @@ import org.slf4j.Logger;
  * <p>The decoder puts elements into collections of the declared type, and passes components to constructors. Either can
  * lose data: a comparator or an identity set keeps elements apart that the new collection merges, and a constructor may
  * reject or alter what it has produced itself. This class performs these two steps in memory, which is much cheaper
- * than decoding because it shares all strings and numbers with the original.
+ * than decoding because it shares the content of all strings with the original.
  *
  * <p>Constructors first get read-only collections. A constructor that keeps such an argument has not changed it, so
  * nothing needs to be compared. If a constructor throws, the check is repeated with mutable copies, as the decoder
@@ -59,7 +59,7 @@ final class ReadBackCheck {
     private static final int SAFE_NUMBER_BITS = 1000;
     private static final int SAFE_DEPTH = WireCodec.MAX_NESTING_DEPTH / 2;
 
-    private static final Copier SHARED = (value, pass) -> value;
+    private static final Copier SHARED = new ScalarCopier(Object.class);
 
     private static final Set<Class<?>> IMMUTABLE_CLASSES = Set.copyOf(List.of(
             List.of().getClass(),
@@ -90,11 +90,40 @@ final class ReadBackCheck {
         Object copy(Object value, Pass pass) throws DataLossException, ReflectiveOperationException;
     }
 
+    /** Copies an immutable value. After an unchecked cast, it may not be of the declared class. */
+    private record ScalarCopier(Class<?> declared) implements Copier {
+        /** Returns a new object where the decoder would, because a constructor may compare with {@code ==}. */
+        @Override
+        public Object copy(Object value, Pass pass) throws DataLossException {
+            check(value, pass);
+            if (value instanceof String text && !text.isEmpty()) {
+                return new String(text);
+            } else if (value instanceof Long number) {
+                return number.longValue();
+            } else if (value instanceof Integer number) {
+                return number.intValue();
+            } else if (value instanceof Double number) {
+                return number.doubleValue();
+            }
+            return value;
+        }
+
+        void check(@Nullable Object value, Pass pass) throws DataLossException {
+            if (value == null || declared.isInstance(value)) {
+                return;
+            }
+            if (declared == Boolean.class) { // Jackson writes any other object as false.
+                throw new DataLossException("it has a " + value.getClass().getName() + " where a Boolean is declared");
+            }
+            pass.needsDecoding = true;
+        }
+    }
+
     /** The state of one check. */
     private static final class Pass {
         private final boolean isReadOnly;
         private int depth;
-        private boolean isNearLimit;
+        private boolean needsDecoding;
 
         /** The number of objects built so far that a constructor can modify in place. */
         private int mutableParts;
@@ -118,7 +147,7 @@ final class ReadBackCheck {
                 return value;
             }
             depth++;
-            isNearLimit |= depth > SAFE_DEPTH;
+            needsDecoding |= depth > SAFE_DEPTH;
             Object copy = copier.copy(value, this);
             depth--;
             return copy;
@@ -131,13 +160,13 @@ final class ReadBackCheck {
 
     /**
      * Checks a value that has been encoded. Returns false if only decoding can show whether it is readable, because it
-     * is close to a limit of the parser or because user code has thrown.
+     * is close to a limit of the parser, has a part of an undeclared class, or has made user code throw.
      */
     boolean isCertainlyReadable(@Nullable Object value) throws DataLossException {
         if (!needsMutableCopies) {
             Pass pass = new Pass(true);
             if (completes(pass, value)) {
-                return !pass.isNearLimit;
+                return !pass.needsDecoding;
             }
         }
         Pass pass = new Pass(false);
@@ -145,7 +174,7 @@ final class ReadBackCheck {
             return false;
         }
         needsMutableCopies = true;
-        return !pass.isNearLimit;
+        return !pass.needsDecoding;
     }
 
     private boolean completes(Pass pass, @Nullable Object value) throws DataLossException {
@@ -162,9 +191,12 @@ final class ReadBackCheck {
         if (raw == BigInteger.class || raw == BigDecimal.class) {
             return ReadBackCheck::checkNumber;
         } else if (raw == URI.class) {
-            return (value, pass) -> requireParsable(value);
-        } else if (raw.isPrimitive() || raw.isEnum() || KotlinClass.isUnit(raw)) {
+            Copier scalar = new ScalarCopier(raw);
+            return (value, pass) -> scalar.copy(requireParsable(value), pass);
+        } else if (raw.isPrimitive() || KotlinClass.isUnit(raw)) {
             return SHARED;
+        } else if (raw.isEnum()) {
+            return new ScalarCopier(raw);
         } else if (type.isContainerType()) {
             Copier content = copierOf(type.getContentType(), records);
             if (raw.isArray()) {
@@ -192,10 +224,11 @@ final class ReadBackCheck {
                     leaves.put(leaf, copierOf(WireCodec.typeFactory().constructSpecializedType(type, leaf), records));
                 }
             }
+            Copier others = new ScalarCopier(raw);
             return (value, pass) ->
-                    leaves.getOrDefault(value.getClass(), SHARED).copy(value, pass);
+                    leaves.getOrDefault(value.getClass(), others).copy(value, pass);
         }
-        return SHARED;
+        return new ScalarCopier(raw);
     }
 
     /** {@link URI#relativize} can return a URI whose text is not valid, such as {@code 07:00.pdf}. */
@@ -208,12 +241,12 @@ final class ReadBackCheck {
 
     /** A key of another class, which an unchecked cast can produce, is stored as text that may not be parsable. */
     private static void checkKey(Class<?> declared, Object key, Pass pass) {
-        pass.isNearLimit |= !declared.isInstance(key) || isLongKey(requireParsable(key));
+        pass.needsDecoding |= !declared.isInstance(key) || isLongKey(requireParsable(key));
     }
 
     private static Object checkNumber(Object number, Pass pass) {
         BigInteger digits = number instanceof BigDecimal decimal ? decimal.unscaledValue() : (BigInteger) number;
-        pass.isNearLimit |= digits.bitLength() > SAFE_NUMBER_BITS;
+        pass.needsDecoding |= digits.bitLength() > SAFE_NUMBER_BITS;
         return number;
     }
 
@@ -231,9 +264,14 @@ final class ReadBackCheck {
 
     private static Object copyCollection(Class<?> declared, Collection<?> elements, Copier content, Pass pass)
             throws DataLossException, ReflectiveOperationException {
-        Object view = pass.isReadOnly && content == SHARED ? findView(declared, elements) : null;
-        if (view != null) {
-            return view;
+        if (pass.isReadOnly && content instanceof ScalarCopier scalar) {
+            Object view = findView(declared, elements);
+            if (view != null) {
+                for (Object element : elements) {
+                    scalar.check(element, pass);
+                }
+                return view;
+            }
         }
         Collection<@Nullable Object> copy;
         if (declared == SortedSet.class) {
@@ -285,7 +323,10 @@ final class ReadBackCheck {
         } else if (container instanceof SortedSet<?> set) {
             return declared == SortedSet.class && set.comparator() == null ? readOnlyViewOf(set) : null;
         } else if (container instanceof SortedMap<?, ?> map) {
-            return map.comparator() == null ? readOnlyViewOf(map) : null;
+            if (map.comparator() != null) {
+                return null;
+            }
+            return declared == SortedMap.class ? readOnlyViewOf(map) : Collections.unmodifiableMap(map);
         }
         return container instanceof List || HASH_CLASSES.contains(container.getClass())
                 ? readOnlyViewOf(container)
@@ -370,7 +411,9 @@ final class ReadBackCheck {
                 Object before = areArgumentsReadOnly ? arguments[index] : component.readValue(value);
                 Object after = component.readValue(copy);
                 if (component.isMutable()
-                        || (after != arguments[index] && copiers.get(index) != SHARED && mayBeMutable(after))) {
+                        || (after != arguments[index]
+                                && !(copiers.get(index) instanceof ScalarCopier)
+                                && mayBeMutable(after))) {
                     pass.mutableParts++;
                 }
                 if (!ContentEquality.ORDERED.test(before, after)) {

@@ -8,6 +8,7 @@ import dev.muster.sharding.UnserializableMessage;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -246,6 +247,60 @@ class ReadBackCheckTest {
 
         assertThatThrownBy(() -> TypeCodec.of(Stock.class).encodeForStorage(stock))
                 .hasMessageContaining("cannot be");
+    }
+
+    record Typed(List<LocalDate> days, Map<String, Boolean> flags, List<Value> values, Optional<URI> link) {}
+
+    static Stream<Typed> mistypedValues() {
+        return Stream.of(
+                new Typed(cast(List.of("31.12.2026")), null, null, Optional.empty()),
+                new Typed(null, cast(Map.of("a", "true")), null, Optional.empty()),
+                new Typed(null, null, cast(List.of(Map.of("a", 1))), Optional.empty()),
+                new Typed(null, null, null, cast(Optional.of("not a URI"))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mistypedValues")
+    void refuses_an_element_of_another_class_that_cannot_be_read_back(Typed value) {
+        assertThatThrownBy(() -> TypeCodec.of(Typed.class).encodeForStorage(value))
+                .isInstanceOf(UnserializableMessage.class);
+    }
+
+    @Test
+    void stores_an_element_of_another_class_that_can_be_read_back() {
+        TypeCodec codec = TypeCodec.of(Typed.class);
+
+        Cbor stored = codec.encodeForStorage(new Typed(cast(List.of("2026-12-31")), null, null, Optional.empty()));
+
+        assertThat(((Typed) codec.decode(stored)).days()).containsExactly(LocalDate.of(2026, 12, 31));
+    }
+
+    record Picky(String currency, Long debit, Long credit, Map<String, Integer> lines) {
+        @SuppressWarnings({"ReferenceEquality", "BoxedPrimitiveEquality"}) // This mistake is under test.
+        Picky {
+            if ((currency != null && currency != "EUR")
+                    || debit != credit
+                    || (lines != null && !(lines instanceof SortedMap))) {
+                throw new IllegalArgumentException("invalid");
+            }
+        }
+    }
+
+    @Test
+    void refuses_a_value_whose_constructor_accepts_only_the_original_objects() {
+        Long amount = 1000L;
+        for (Picky picky : List.of(
+                new Picky("EUR", 1L, 1L, null),
+                new Picky(null, amount, amount, null),
+                new Picky(null, 1L, 1L, new TreeMap<>()))) {
+            assertThatThrownBy(() -> TypeCodec.of(Picky.class).encodeForStorage(picky))
+                    .hasMessageContaining("cannot be decoded once it is stored");
+        }
+    }
+
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
+    private static <T> T cast(Object value) {
+        return (T) value;
     }
 
     private static Nested nest(Value value) {
