@@ -9,8 +9,10 @@ import dev.muster.runtime.health.Readiness;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -21,8 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
@@ -83,6 +87,28 @@ class NodeStartTest {
         assertThat(answer.body()).contains("{\"check\":\"stock\",\"detail\":\"nothing \\\"left\\\"\"}");
         assertThat(get("/ready?exclude=journal-writable,stock").statusCode()).isEqualTo(200);
         assertThat(get("/ready?exclude=lease").statusCode()).isEqualTo(503);
+    }
+
+    @Test
+    void a_closing_node_answers_health_checks_until_it_has_left() {
+        Node node = Node.named("closing").web(0, (self, routes) -> {}).start();
+        URI address = node.webAddress();
+        CompletableFuture<Done> mayFinish = new CompletableFuture<>();
+        CompletableFuture<Done> isLeaving = new CompletableFuture<>();
+        CoordinatedShutdown.get(node.system()).addTask(CoordinatedShutdown.PhaseClusterExiting(), "hold", () -> {
+            isLeaving.complete(Done.done());
+            return mayFinish;
+        });
+
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
+
+        assertThat(isLeaving).succeedsWithin(PATIENCE);
+        assertThat(List.of("/live", "/ready", "/metrics"))
+                .extracting(path -> get(address.resolve(path)).statusCode())
+                .containsExactly(200, 503, 200);
+        mayFinish.complete(Done.done());
+        assertThat(closed).succeedsWithin(PATIENCE);
+        assertThatThrownBy(() -> get(address.resolve("/live"))).isInstanceOf(ConnectException.class);
     }
 
     @Test
@@ -350,8 +376,11 @@ class NodeStartTest {
     }
 
     private HttpResponse<String> get(String path) throws Exception {
-        HttpRequest request =
-                HttpRequest.newBuilder(seed.webAddress().resolve(path)).build();
+        return get(seed.webAddress().resolve(path));
+    }
+
+    private static HttpResponse<String> get(URI address) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(address).build();
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
 

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodePages {
     private final NodeServices node;
     private final NodeHooks hooks;
+    private final Consumer<AutoCloseable> closeAfterLeaving;
     private final Consumer<Routes> applicationRoutes;
     private final Supplier<List<Metric>> metrics;
     private final WebToken token;
@@ -51,9 +52,14 @@ public final class NodePages {
      * @throws StartFailure if the token file cannot be used, or the limit of streams is invalid
      */
     public NodePages(
-            NodeServices node, NodeHooks hooks, Consumer<Routes> applicationRoutes, Supplier<List<Metric>> metrics) {
+            NodeServices node,
+            NodeHooks hooks,
+            Consumer<AutoCloseable> closeAfterLeaving,
+            Consumer<Routes> applicationRoutes,
+            Supplier<List<Metric>> metrics) {
         this.node = node;
         this.hooks = hooks;
+        this.closeAfterLeaving = closeAfterLeaving;
         this.applicationRoutes = applicationRoutes;
         this.metrics = metrics;
         Config config = node.system().settings().config();
@@ -84,7 +90,7 @@ public final class NodePages {
                 sockets,
                 tls == null ? null : tls::createEngine);
         server = started;
-        hooks.closeLast().accept(started);
+        closeAfterLeaving.accept(started); // Health checks and metrics are needed during the hand-off.
         hooks.closeFirst().accept(started::drain);
     }
 

@@ -242,6 +242,7 @@ public final class NodeStartup {
 
         NodeSettings settings = plan.settings();
 
+        ResourceStack afterLeaving = resources.add(new ResourceStack());
         ActorSystem<?> system =
                 ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(plan.config()));
         resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.CLOSE_TIMEOUT));
@@ -294,6 +295,7 @@ public final class NodeStartup {
         NodePages pages = new NodePages(
                 services,
                 hooks,
+                afterLeaving::add,
                 routes -> application.declarations().routes().accept(application.currentNode(), routes),
                 this::readMetrics);
         this.components = new NodeComponents(
