@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.cluster.routing.ShardStorageActors;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
@@ -8,11 +9,13 @@ import dev.muster.sharding.core.shard.ShardHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.AbstractActorWithTimers;
-import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -32,14 +35,14 @@ class WakeupRegistrationsTest {
     private static final EntityType<Payer> TYPE = EntityType.of(Payer.class, Payer::new);
 
     private final CompletableFuture<Optional<Throwable>> lateFailure = new CompletableFuture<>();
+    private final CompletableFuture<ShardStorageActors> storage = new CompletableFuture<>();
     private ActorTestKit node;
-    private ActorRef owner;
 
     @BeforeEach
     void start(@TempDir Path snapshots) {
         node = TestNode.start(snapshots, Map.of());
         ShardHost host = new ReleaseHost<>(node, TYPE).shardHost();
-        owner = ((ExtendedActorSystem) node.system().classicSystem())
+        ((ExtendedActorSystem) node.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, () -> new Owner(host)), "owner");
     }
 
@@ -70,25 +73,41 @@ class WakeupRegistrationsTest {
         assertThat(lateFailure).succeedsWithin(PATIENCE).isNotEqualTo(Optional.empty());
     }
 
+    @Test
+    void a_command_does_not_overtake_those_that_wait_for_the_schedule_to_start() {
+        List<Integer> confirmed = new CopyOnWriteArrayList<>();
+        List<Integer> numbers = IntStream.range(0, 2000).boxed().toList();
+
+        for (int number : numbers) {
+            send(new Register("e" + number, tomorrowMillis(), failure -> confirmed.add(failure == null ? number : -1)));
+        }
+
+        await().atMost(PATIENCE).until(() -> confirmed.size() == numbers.size());
+        assertThat(confirmed).isEqualTo(numbers);
+    }
+
+    private void send(Register registration) {
+        storage.join().sendWakeupCommand(registration);
+    }
+
     private void register(String entityId, Runnable whenAnswered) {
-        owner.tell(new Register(entityId, tomorrowMillis(), failure -> whenAnswered.run()), ActorRef.noSender());
+        send(new Register(entityId, tomorrowMillis(), failure -> whenAnswered.run()));
     }
 
     private void registerLate() {
-        owner.tell(
-                new Register("late", tomorrowMillis(), failure -> lateFailure.complete(Optional.ofNullable(failure))),
-                ActorRef.noSender());
+        send(new Register("late", tomorrowMillis(), failure -> lateFailure.complete(Optional.ofNullable(failure))));
     }
 
     private static long tomorrowMillis() {
         return Instant.now().plus(Duration.ofDays(1)).toEpochMilli();
     }
 
-    private static final class Owner extends AbstractActorWithTimers {
+    private final class Owner extends AbstractActorWithTimers {
         private final ShardStorageActors storageActors;
 
         Owner(ShardHost host) {
             storageActors = new ShardStorageActors(getContext(), getTimers(), TestProtocols.of(TYPE), 0, host);
+            storage.complete(storageActors);
         }
 
         @Override

@@ -103,7 +103,11 @@ final class WakeupScheduleClient {
 
     /** Handles a message that concerns the wake-up schedule. Returns false for any other message. */
     synchronized boolean tryHandle(Object message) {
-        if (message == Signal.COMMANDS_WAITING) {
+        if (message instanceof Register
+                || message instanceof WakeupScheduleActor.Reschedule
+                || message instanceof WakeupScheduleActor.ActivationFailed) {
+            submit(message);
+        } else if (message == Signal.COMMANDS_WAITING) {
             while (!waitingCommands.isEmpty()) {
                 forward(waitingCommands.remove());
             }
