@@ -92,12 +92,12 @@ final class ReadBackCheck {
 
     /** Copies an immutable value. After an unchecked cast, it may not be of the declared class. */
     private record ScalarCopier(Class<?> declared) implements Copier {
-        /** Returns a new object where the decoder would, because a constructor may compare with {@code ==}. */
+        /** Gives the most common types a new identity, as the decoder does, because a constructor may compare with {@code ==}. */
         @Override
         public Object copy(Object value, Pass pass) throws DataLossException {
-            check(value, pass);
-            if (value instanceof String text && !text.isEmpty()) {
-                return new String(text);
+            checkClass(declared, value, pass);
+            if (value instanceof String text) {
+                return text.isEmpty() ? "" : new String(text);
             } else if (value instanceof Long number) {
                 return number.longValue();
             } else if (value instanceof Integer number) {
@@ -106,16 +106,6 @@ final class ReadBackCheck {
                 return number.doubleValue();
             }
             return value;
-        }
-
-        void check(@Nullable Object value, Pass pass) throws DataLossException {
-            if (value == null || declared.isInstance(value)) {
-                return;
-            }
-            if (declared == Boolean.class) { // Jackson writes any other object as false.
-                throw new DataLossException("it has a " + value.getClass().getName() + " where a Boolean is declared");
-            }
-            pass.needsDecoding = true;
         }
     }
 
@@ -189,7 +179,7 @@ final class ReadBackCheck {
     private static Copier copierOf(JavaType type, Map<JavaType, Copier> records) {
         Class<?> raw = type.getRawClass();
         if (raw == BigInteger.class || raw == BigDecimal.class) {
-            return ReadBackCheck::checkNumber;
+            return (value, pass) -> checkNumber(raw, value, pass);
         } else if (raw == URI.class) {
             Copier scalar = new ScalarCopier(raw);
             return (value, pass) -> scalar.copy(requireParsable(value), pass);
@@ -239,12 +229,31 @@ final class ReadBackCheck {
         return value;
     }
 
-    /** A key of another class, which an unchecked cast can produce, is stored as text that may not be parsable. */
-    private static void checkKey(Class<?> declared, Object key, Pass pass) {
+    /** An object of another class, which an unchecked cast can produce, is stored in a form that may not be parsable. */
+    private static void checkClass(Class<?> declared, @Nullable Object value, Pass pass) throws DataLossException {
+        if (value == null || declared.isInstance(value)) {
+            return;
+        }
+        // Jackson would write false, or the constant with the same ordinal.
+        if (declared == Boolean.class || (declared.isEnum() && value instanceof Enum)) {
+            throw new DataLossException(
+                    "it has a " + value.getClass().getName() + " in place of a " + declared.getName());
+        }
+        pass.needsDecoding = true;
+    }
+
+    private static void checkKey(Class<?> declared, Object key, Pass pass) throws DataLossException {
+        if (key instanceof Enum) {
+            checkClass(declared, key, pass);
+        }
         pass.needsDecoding |= !declared.isInstance(key) || isLongKey(requireParsable(key));
     }
 
-    private static Object checkNumber(Object number, Pass pass) {
+    private static Object checkNumber(Class<?> declared, Object number, Pass pass) {
+        if (!declared.isInstance(number)) {
+            pass.needsDecoding = true;
+            return number;
+        }
         BigInteger digits = number instanceof BigDecimal decimal ? decimal.unscaledValue() : (BigInteger) number;
         pass.needsDecoding |= digits.bitLength() > SAFE_NUMBER_BITS;
         return number;
@@ -268,7 +277,7 @@ final class ReadBackCheck {
             Object view = findView(declared, elements);
             if (view != null) {
                 for (Object element : elements) {
-                    scalar.check(element, pass);
+                    checkClass(scalar.declared(), element, pass);
                 }
                 return view;
             }

@@ -8,7 +8,9 @@ import dev.muster.sharding.UnserializableMessage;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
+import java.time.DayOfWeek;
 import java.time.LocalDate;
+import java.time.Month;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -273,6 +275,19 @@ class ReadBackCheckTest {
         Cbor stored = codec.encodeForStorage(new Typed(cast(List.of("2026-12-31")), null, null, Optional.empty()));
 
         assertThat(((Typed) codec.decode(stored)).days()).containsExactly(LocalDate.of(2026, 12, 31));
+    }
+
+    record Calendar(List<Month> months, Map<Month, Integer> days, List<BigInteger> counts) {}
+
+    @Test
+    void refuses_a_constant_of_another_enum_and_a_fraction_in_place_of_an_integer() {
+        for (Calendar calendar : List.of(
+                new Calendar(cast(List.of(DayOfWeek.MONDAY)), null, null),
+                new Calendar(null, cast(Map.of(DayOfWeek.MONDAY, 1)), null),
+                new Calendar(null, null, cast(List.of(new BigDecimal("1.5")))))) {
+            assertThatThrownBy(() -> TypeCodec.of(Calendar.class).encodeForStorage(calendar))
+                    .isInstanceOf(UnserializableMessage.class);
+        }
     }
 
     record Picky(String currency, Long debit, Long credit, Map<String, Integer> lines) {
