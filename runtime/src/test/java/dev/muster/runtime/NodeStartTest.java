@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.runtime.health.Readiness;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.net.ConnectException;
@@ -90,9 +91,17 @@ class NodeStartTest {
     }
 
     @Test
-    void a_closing_node_answers_health_checks_until_it_has_left() {
-        Node node = Node.named("closing").web(0, (self, routes) -> {}).start();
+    void a_closing_node_ends_its_streams_first_and_answers_health_checks_until_it_has_left() throws IOException {
+        CompletableFuture<Done> disconnected = new CompletableFuture<>();
+        Node node = Node.named("closing")
+                .web(
+                        0,
+                        (self, routes) ->
+                                routes.events("/feed", () -> "x", request -> () -> disconnected.complete(Done.done())))
+                .start();
         URI address = node.webAddress();
+        InputStream feed = address.resolve("/feed").toURL().openStream();
+        assertThat(feed.read()).isNotNegative();
         CompletableFuture<Done> mayFinish = new CompletableFuture<>();
         CompletableFuture<Done> isLeaving = new CompletableFuture<>();
         CoordinatedShutdown.get(node.system()).addTask(CoordinatedShutdown.PhaseClusterExiting(), "hold", () -> {
@@ -103,6 +112,8 @@ class NodeStartTest {
         CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
 
         assertThat(isLeaving).succeedsWithin(PATIENCE);
+        assertThat(disconnected).succeedsWithin(PATIENCE);
+        feed.close();
         assertThat(List.of("/live", "/ready", "/metrics"))
                 .extracting(path -> get(address.resolve(path)).statusCode())
                 .containsExactly(200, 503, 200);

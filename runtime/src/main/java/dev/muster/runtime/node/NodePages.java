@@ -91,6 +91,7 @@ public final class NodePages {
                 tls == null ? null : tls::createEngine);
         server = started;
         closeAfterLeaving.accept(started); // Health checks and metrics are needed during the hand-off.
+        hooks.closeLast().accept(() -> NodeRoutes.endStreams(started)); // Their callbacks may still use the node.
         hooks.closeFirst().accept(started::drain);
     }
 

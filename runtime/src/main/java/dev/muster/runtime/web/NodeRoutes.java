@@ -41,4 +41,9 @@ public final class NodeRoutes {
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();
     }
+
+    /** Ends the event streams of a server and refuses new ones, but keeps its port open. */
+    public static void endStreams(WebServer server) {
+        server.endStreams();
+    }
 }

@@ -116,4 +116,8 @@ public final class WebServer implements AutoCloseable {
         server.close();
         service.close();
     }
+
+    void endStreams() {
+        pages.streams().close();
+    }
 }
