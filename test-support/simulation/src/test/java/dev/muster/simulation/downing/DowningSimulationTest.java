@@ -26,7 +26,7 @@ class DowningSimulationTest {
     /** Rules whose absence rarely causes a violation, each with a start seed from which one is found quickly. */
     private static final Map<DowningRule, Long> RARE = Map.of(
             DowningRule.LEASE_FROM_SENDING,
-            206L,
+            632L,
             DowningRule.DOWN_STILL_COUNTS,
             344L,
             DowningRule.SORTED_VICTIMS,
