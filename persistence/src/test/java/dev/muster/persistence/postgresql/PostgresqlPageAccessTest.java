@@ -2,6 +2,7 @@ package dev.muster.persistence.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.persistence.postgresql.connection.Session;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,23 @@ class PostgresqlPageAccessTest {
         addManyEntities();
 
         assertThat(client.pagesOf(replay)).isLessThan(before + TOLERANCE);
+    }
+
+    @Test
+    void a_change_of_the_writer_row_that_was_planned_on_a_small_table_serves_a_large_one() {
+        client.run("ALTER TABLE muster.writer SET (autovacuum_enabled = off)");
+        client.run("VACUUM ANALYZE");
+        client.run("SET plan_cache_mode = force_generic_plan");
+        String prepare = Session.START_WRITER
+                .replace("WITH", "PREPARE next_row AS WITH")
+                .replace("?", "%s")
+                .formatted("$1", "$2", "$3", "$4", "$5");
+        client.run("BEGIN;" + prepare + "; EXECUTE next_row(-1, 1, 0, 0, 0); COMMIT");
+        long before = client.pagesOf("EXECUTE next_row(-2, 1, 0, 0, -1)");
+
+        client.run("INSERT INTO muster.writer (id, writes) SELECT -n, 1 FROM generate_series(10, 20000) n");
+
+        assertThat(client.pagesOf("EXECUTE next_row(-3, 1, 0, 0, -2)")).isLessThan(before + TOLERANCE);
     }
 
     @Test

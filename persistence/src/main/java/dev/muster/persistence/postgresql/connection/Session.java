@@ -13,7 +13,11 @@ import java.util.List;
  * SQL is written for the schema {@code muster}.
  */
 public final class Session {
-    private static final String START_WRITER = """
+    /** Makes a named statement follow an index, even if the server keeps a plan that it made for a small table. */
+    private static final String BY_INDEX = "SET LOCAL enable_seqscan = off;" + Transaction.MARKER;
+
+    /** Moves a {@link WriteCounter} to a new row, and removes an obsolete one. */
+    public static final String START_WRITER = BY_INDEX + """
             WITH started AS (SELECT muster.start_writer(?, ?, ?, ?)), removed AS (
                 DELETE FROM muster.writer WHERE id = (SELECT id FROM muster.writer WHERE id = ? FOR UPDATE SKIP LOCKED))
             SELECT * FROM started""";
@@ -52,7 +56,7 @@ public final class Session {
 
     /** Like {@link #queryNamed}, for a query that must follow an index even if it was planned for a small table. */
     public void queryByIndex(String sql, List<?> arguments, RowHandler handler) throws SQLException {
-        queryNamed("SET LOCAL enable_seqscan = off;" + Transaction.MARKER + sql, arguments, handler);
+        queryNamed(BY_INDEX + sql, arguments, handler);
     }
 
     /** Like {@link #query}, but returns the rows. */
