@@ -12,11 +12,12 @@ export let isLauncherLost = false;
 const readings = new Map(); // The latest { origin, at, state, membership, ring } from each origin that is polled.
 
 let isTourPlaying = false;
+let pendingStops = 0;
 
 /** The tour must see what happens next, even in a hidden tab. */
 export const setTourPlaying = (isPlaying) => (isTourPlaying = isPlaying);
 const isWatched = () => isTourPlaying || !document.hidden;
-const sleep =  (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
 async function get(url) {
   const response = await fetch(url, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
@@ -36,8 +37,15 @@ export async function post(url) {
 }
 
 export async function control(path) {
-  await post(`/control/${path}`);
-  launcher = await get("/control").catch(() => launcher);
+  // A stopping node rejects polls, so they wait until the launcher reports its new state.
+  const stops = path.startsWith("stop/") ? 1 : 0;
+  pendingStops += stops;
+  try {
+    await post(`/control/${path}`);
+    launcher = await get("/control").catch(() => launcher);
+  } finally {
+    pendingStops -= stops;
+  }
 }
 
 /** Returns the latest reading of each node, with the time since it arrived. */
@@ -51,7 +59,7 @@ export function latestReadings() {
 /** Without a launcher, the page's own origin, which may be a proxy, leads to the other members. */
 function wantedOrigins() {
   if (launcher) {
-    return launcher.nodes.filter((node) => ["running", "paused", "stopping"].includes(node.state)).map((node) => node.web);
+    return launcher.nodes.filter((node) => ["running", "paused"].includes(node.state)).map((node) => node.web);
   }
   const known = latestReadings();
   const fresh = known.filter((reading) => reading.isFresh);
@@ -63,7 +71,7 @@ async function followNode(origin) {
   readings.set(origin, null);
   while (wantedOrigins().includes(origin)) {
     const pause = sleep(POLL_MILLIS);
-    if (isWatched()) {
+    if (isWatched() && pendingStops === 0) {
       try {
         const [state, picture] = await Promise.all([get(`${origin}/api/state`), get(`${origin}/console/picture?type=Counter`)]);
         readings.set(origin, { origin, at: performance.now(), state, ...picture });
