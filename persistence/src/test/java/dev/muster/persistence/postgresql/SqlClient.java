@@ -70,12 +70,17 @@ final class SqlClient implements AutoCloseable {
         return Long.parseLong(value(sql));
     }
 
-    /** Runs a statement, and returns how many pages it accessed. */
+    /** Runs a statement, and returns the pages of its costliest node. The root omits a CTE whose result is unused. */
     long pagesOf(String sql) {
-        String buffers = run("EXPLAIN (ANALYZE, BUFFERS) " + sql).stream()
+        return run("EXPLAIN (ANALYZE, BUFFERS) " + sql).stream()
+                .takeWhile(line -> !line.startsWith("Planning"))
                 .filter(line -> line.contains("Buffers:"))
-                .findFirst()
+                .mapToLong(SqlClient::countPages)
+                .max()
                 .orElseThrow();
+    }
+
+    private static long countPages(String buffers) {
         return PAGE_COUNT
                 .matcher(buffers)
                 .results()
