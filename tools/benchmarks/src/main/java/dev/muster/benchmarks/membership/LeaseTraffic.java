@@ -36,9 +36,7 @@ final class LeaseTraffic {
     private static final int TICKS_PER_SECOND = 10;
     private static final int TICKS_PER_RENEWAL = 5;
     private static final long TICK_NANOS = Duration.ofSeconds(1).toNanos() / TICKS_PER_SECOND;
-    private static final int MAX_SMALL_CLUSTER_SIZE = 32;
     private static final int MARGIN_DIVISOR = 20;
-    private static final long REVISION = 1;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /** The state of the last member. */
@@ -61,6 +59,7 @@ final class LeaseTraffic {
     private final DowningStateMachine downing;
     private final List<byte[]> sentFrames = new ArrayList<>();
     private final List<NodeId> recipients = new ArrayList<>();
+    private ClusterRecord record;
     private long ticks;
 
     LeaseTraffic(int size, Mode mode) {
@@ -73,6 +72,7 @@ final class LeaseTraffic {
         }
         this.members = List.copyOf(nodes);
         this.self = nodes.first();
+        this.record = new ClusterRecord(1, 1, nodes, List.of());
         this.downing = new DowningStateMachine(self, SETTINGS, 0);
 
         List<Voter> voters = new ArrayList<>();
@@ -91,13 +91,13 @@ final class LeaseTraffic {
         }
         Picture picture = new Picture(Census.of(voters), accusations, nodes, statuses, Isolation.CONNECTED);
         perform(0, downing.onViewChanged(0, picture));
-        perform(0, downing.onStoreReply(0, new ClusterRecord(REVISION, 1, nodes, List.of())));
+        perform(0, downing.onStoreReply(0, record));
     }
 
     /**
      * Runs the cluster for {@code seconds} of virtual time.
      *
-     * @throws IllegalStateException if the member ends without a lease, or does anything but renew, vote and probe
+     * @throws IllegalStateException if the member ends without a lease, or does anything but renew, vote, probe and confirm the record
      */
     Cost run(int seconds) {
         long received = 0;
@@ -131,6 +131,12 @@ final class LeaseTraffic {
             if (output instanceof DowningOutput.Send send) {
                 recipients.add(send.to());
                 sentFrames.add(codec.encode(new DowningCodec.Packet(self, send.message())));
+            } else if (output instanceof DowningOutput.WriteRecord write
+                    && write.next().voters().equals(record.voters())) {
+                record = write.next();
+                perform(nowNanos, downing.onStoreReply(nowNanos, record));
+            } else if (output instanceof DowningOutput.ReadRecord) {
+                perform(nowNanos, downing.onStoreReply(nowNanos, record));
             } else if (output instanceof DowningOutput.ProbePort probe) {
                 perform(nowNanos, downing.onPortProbed(nowNanos, probe.node(), PortStatus.INCONCLUSIVE));
             } else if (!(output instanceof DowningOutput.LeaseExpiryChanged
@@ -151,8 +157,8 @@ final class LeaseTraffic {
                         .map(claim -> new RemainingLease(
                                 claim.node(), SETTINGS.lease().toNanos()))
                         .toList();
-                LeaseMessage vote =
-                        new LeaseMessage.Vote(renewal.number(), LeaseMessage.Grant.GRANTED, remaining, REVISION);
+                LeaseMessage vote = new LeaseMessage.Vote(
+                        renewal.number(), LeaseMessage.Grant.GRANTED, remaining, record.revision());
                 votes.add(codec.encode(new DowningCodec.Packet(voter, vote)));
             }
         }
@@ -162,7 +168,7 @@ final class LeaseTraffic {
     }
 
     /**
-     * Adds the renewals that arrive before the next tick. In a large cluster, each member alternates between a majority
+     * Adds the renewals that arrive before the next tick. Each member alternates between a majority
      * plus a margin of the members after it and of those before it.
      */
     private void addRenewalsOfOthers(List<byte[]> frames) {
@@ -170,9 +176,9 @@ final class LeaseTraffic {
         long number = 1 + ticks / TICKS_PER_RENEWAL;
         for (int index = 1 + (int) (ticks % TICKS_PER_RENEWAL); index < size; index += TICKS_PER_RENEWAL) {
             int distance = (number + index) % 2 == 0 ? size - index : index;
-            boolean isRecipient = size <= MAX_SMALL_CLUSTER_SIZE || distance <= size / 2 + size / MARGIN_DIVISOR + 1;
+            boolean isRecipient = distance <= size / 2 + size / MARGIN_DIVISOR + 1;
             if (isRecipient && !silent.contains(members.get(index))) {
-                LeaseMessage renewal = new LeaseMessage.Renew(number, List.of(), REVISION);
+                LeaseMessage renewal = new LeaseMessage.Renew(number, List.of(), record.revision());
                 frames.add(codec.encode(new DowningCodec.Packet(members.get(index), renewal)));
             }
         }
