@@ -208,8 +208,9 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Registers a handler like {@link #on}, which cannot be used here because it does not accept the class literal of a
      * generic record.
      */
+    @SuppressWarnings("unchecked") // Handlers are selected by class, and every instance would keep a wrapper for each.
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
-        runtime().addRequestHandler(type, request -> handler.apply(type.cast(request)));
+        runtime().addRequestHandler(type, (Function<Object, Effect<?>>) handler);
     }
 
     /**

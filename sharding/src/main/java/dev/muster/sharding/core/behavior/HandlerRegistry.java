@@ -84,7 +84,9 @@ public final class HandlerRegistry {
 
     /** Registers the handler for one request class. */
     public void addRequestHandler(Class<?> requestType, Function<Object, Effect<?>> handler) {
-        requireInConstructor(formatCall("on", requestType));
+        if (isConstructed) { // Every activation passes here, so the text is built only for the error.
+            requireInConstructor(formatCall("on", requestType));
+        }
         int end = typesAndHandlers.length;
         if (indexOf(requestType) < end) {
             throw new IllegalStateException(typeName + " has two handlers for " + requestType.getSimpleName()
