@@ -2,6 +2,7 @@ package dev.muster.benchmarks.crdt;
 
 import dev.muster.benchmarks.process.SentMessageInstrument;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.ActorSelectionMessage;
 
 /**
  * Counts the bytes that this process sends for replicated data: all replication messages of Muster or Pekko, including
@@ -16,7 +17,8 @@ public final class ReplicationTrafficMeter extends SentMessageInstrument {
 
     /** Matches by package, so that message types added to a protocol later are counted too. */
     static boolean isReplicationMessage(Object message) {
-        String name = message.getClass().getName();
+        Object payload = message instanceof ActorSelectionMessage selected ? selected.msg() : message;
+        String name = payload.getClass().getName();
         return name.startsWith("dev.muster.crdt.") || name.startsWith("org.apache.pekko.cluster.ddata.");
     }
 

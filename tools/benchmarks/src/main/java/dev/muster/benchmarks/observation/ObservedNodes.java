@@ -86,8 +86,10 @@ public final class ObservedNodes {
         if (subject.equals("off")) {
             return measureAsks();
         }
+        boolean isSampled = subject.equals("sampled");
+        SpanCounter spans = new SpanCounter();
         ObservationRegistry observations =
-                createTracingRegistry(subject.equals("sampled") ? Sampler.alwaysOn() : Sampler.alwaysOff());
+                createTracingRegistry(isSampled ? Sampler.alwaysOn() : Sampler.alwaysOff(), spans);
         List<AutoCloseable> instrumentation = new ArrayList<>();
         for (Node node : nodes) {
             MusterMetrics metrics = new MusterMetrics(node);
@@ -101,6 +103,10 @@ public final class ObservedNodes {
         for (AutoCloseable instrument : instrumentation) {
             instrument.close();
         }
+        if (isSampled ? spans.ended() < result.getInt("asks") : spans.ended() > 0) {
+            throw new IllegalStateException("the subject " + subject + " recorded " + spans.ended() + " spans for "
+                    + result.getInt("asks") + " asks");
+        }
         return result;
     }
 
@@ -110,6 +116,7 @@ public final class ObservedNodes {
         long startNanos = System.nanoTime();
         long count = sendAsksFor(ROUND_DURATION);
         return NamedValues.empty()
+                .with("asks", count)
                 .with("rate", count / ((System.nanoTime() - startNanos) / 1e9))
                 .with("cpu", (HostMachine.processCpuNanos() - cpuBefore) / 1e3 / count);
     }
@@ -129,8 +136,12 @@ public final class ObservedNodes {
         return count;
     }
 
-    private static ObservationRegistry createTracingRegistry(Sampler sampler) {
-        Tracer otel = SdkTracerProvider.builder().setSampler(sampler).build().get("bench");
+    private static ObservationRegistry createTracingRegistry(Sampler sampler, SpanCounter spans) {
+        Tracer otel = SdkTracerProvider.builder()
+                .setSampler(sampler)
+                .addSpanProcessor(spans)
+                .build()
+                .get("bench");
         OtelTracer tracer = new OtelTracer(otel, new OtelCurrentTraceContext(), event -> {});
         OtelPropagator headers =
                 new OtelPropagator(ContextPropagators.create(W3CTraceContextPropagator.getInstance()), otel);
