@@ -54,6 +54,10 @@ public final class WorkflowBenchmark {
     }
 
     private record Subject(String name, BenchProcess child, DoubleSupplier serverCpuSeconds) {
+        NamedValues runFor(Load load, int seconds) throws IOException, InterruptedException {
+            return runRound("run-for", load.toRequest().with("seconds", seconds));
+        }
+
         NamedValues runRound(String command, NamedValues request) throws IOException, InterruptedException {
             double cpuBefore = serverCpuSeconds.getAsDouble();
             NamedValues result = child.ask(command, request, COMMAND_TIMEOUT);
@@ -110,10 +114,7 @@ public final class WorkflowBenchmark {
                     startSubject(variant, BenchStore.postgresql(postgresql.createDatabase()), postgresql::cpuSeconds);
                 }
             }
-            for (Subject subject : subjects) {
-                sheet.reportProgress("warming up " + subject.name());
-                warmUp(subject);
-            }
+            warmUp();
             for (Subject subject : subjects) {
                 if (modes.contains("growth") && subject.name().equals("muster")) {
                     measureGrowth(subject);
@@ -138,29 +139,41 @@ public final class WorkflowBenchmark {
         child.ask("connect", server, COMMAND_TIMEOUT);
     }
 
-    /** Ends with one round for each other length, which starts the shards of Muster's entity type for that length. */
-    private void warmUp(Subject subject) throws IOException, InterruptedException {
-        int remainingSeconds = warmUps * seconds;
-        if (remainingSeconds > FIRST_MINUTE_SECONDS + rounds * seconds) {
-            subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", FIRST_MINUTE_SECONDS));
-            for (int round = 0; round < rounds; round++) {
-                NamedValues result =
-                        subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", seconds));
-                sheet.add(
-                        STANDARD_LOAD.label() + ", after a minute",
-                        "workflows/s",
-                        subject.name(),
-                        result.getDouble("rate"));
+    /**
+     * The subjects take turns after their first minute. One that rested while the others warmed up would passivate all
+     * its workflows during the measured rounds.
+     */
+    private void warmUp() throws IOException, InterruptedException {
+        int firstRounds = FIRST_MINUTE_SECONDS / seconds + rounds;
+        int round = 0;
+        if (warmUps > firstRounds) {
+            for (Subject subject : subjects) {
+                measureAfterFirstMinute(subject);
             }
-            remainingSeconds -= FIRST_MINUTE_SECONDS + rounds * seconds;
+            round = firstRounds;
         }
-        subject.runRound("run-for", STANDARD_LOAD.toRequest().with("seconds", remainingSeconds));
+        for (; round < warmUps; round++) {
+            sheet.reportProgress("warm-up " + round);
+            for (Subject subject : subjects) {
+                subject.runFor(STANDARD_LOAD, seconds);
+            }
+        }
+        // Each other length is another entity type, whose shards have to start.
         for (int steps : loads.stream().map(Load::steps).distinct().toList()) {
             if (steps != STANDARD_LOAD.steps()) {
-                subject.runRound(
-                        "run-for",
-                        new Load(steps, STANDARD_LOAD.callers()).toRequest().with("seconds", seconds));
+                for (Subject subject : subjects) {
+                    subject.runFor(new Load(steps, STANDARD_LOAD.callers()), seconds);
+                }
             }
+        }
+    }
+
+    private void measureAfterFirstMinute(Subject subject) throws IOException, InterruptedException {
+        sheet.reportProgress("first minute of " + subject.name());
+        subject.runFor(STANDARD_LOAD, FIRST_MINUTE_SECONDS);
+        for (int round = 0; round < rounds; round++) {
+            double rate = subject.runFor(STANDARD_LOAD, seconds).getDouble("rate");
+            sheet.add(STANDARD_LOAD.label() + ", after a minute", "workflows/s", subject.name(), rate);
         }
     }
 
@@ -168,10 +181,7 @@ public final class WorkflowBenchmark {
         for (int round = 0; round < rounds; round++) {
             sheet.reportProgress(load.label() + ", round " + round);
             for (Subject subject : RoundOrder.forRound(subjects, round)) {
-                addFigures(
-                        load.label(),
-                        subject,
-                        subject.runRound("run-for", load.toRequest().with("seconds", seconds)));
+                addFigures(load.label(), subject, subject.runFor(load, seconds));
             }
         }
     }
