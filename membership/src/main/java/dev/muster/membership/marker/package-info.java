@@ -1,4 +1,4 @@
-/** The marker of internal packages. All others may depend on this package, so it depends on none. */
+/** Annotations for Muster's own code. All other packages may depend on this one, so it depends on none. */
 @Internal
 @NullMarked
 package dev.muster.membership.marker;

@@ -28,9 +28,6 @@ record PinnedPlans(List<PinnedPlan> versions) {
     }
 
     PinnedPlans with(List<String> tags, byte[] plan) {
-        if (tags.isEmpty()) {
-            return this;
-        }
         List<PinnedPlan> next = new ArrayList<>(versions);
         if (!next.isEmpty()) {
             next.set(

@@ -103,9 +103,9 @@ final class StandingBranches<P> {
             if (!step.equals(changingStep)
                     && branches.keySet().stream().anyMatch(key -> declaredRepeat(step, key) == null)) {
                 ContentComparison<P> change = new ContentComparison<>(
-                        context.invoker().decodePlan(oldPlan),
+                        context.invoker().plans().decode(oldPlan),
                         newPlan,
-                        context.invoker().decodePlan(oldPlan));
+                        context.invoker().plans().decode(oldPlan));
                 context.behavior().runWithFrozenClock(() -> {
                     boolean keepsCalls = !hasOutsideInput && hasSameItems(step, change);
                     branches.keySet()

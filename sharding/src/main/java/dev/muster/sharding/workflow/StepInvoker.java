@@ -3,8 +3,6 @@ package dev.muster.sharding.workflow;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -67,18 +65,18 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         byte[] encoded;
         P newPlan;
         try {
-            encoded = encodePlan(plan);
-            newPlan = step.runKeepFunction(decodePlan(encoded), result);
+            encoded = plans().encode(plan);
+            newPlan = step.runKeepFunction(plans().decode(encoded), result);
         } catch (Throwable thrown) {
             logFailure("Function keep(...)", step, thrown);
             return new KeepResult<>(plan, describeFailure(thrown), false);
         }
         try {
-            byte[] newEncoded = encodePlan(newPlan);
+            byte[] newEncoded = plans().encode(newPlan);
             if (Arrays.equals(encoded, newEncoded)) {
                 return new KeepResult<>(plan, null, false);
             }
-            decodePlan(newEncoded); // Only decoding proves that recovery will succeed.
+            plans().decode(newEncoded); // Only decoding proves that recovery will succeed.
             return checkChange.test(newPlan, encoded)
                     ? new KeepResult<>(newPlan, null, false)
                     : new KeepResult<>(
@@ -92,39 +90,47 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         }
     }
 
-    private <P> byte[] encodePlan(P plan) {
-        return protocol.encodeState(WorkflowState.<P>notStarted().withInitialPlan(plan, 0))
+    PlanCodec plans() {
+        return ((WorkflowType) Objects.requireNonNull(protocol.process())).planCodec();
+    }
+
+    /** Encodes a plan in the stored format of a pinned one, which is a state that has only this plan. */
+    <P> byte[] encodeForPinning(P plan) {
+        return protocol.encodeStateUnchecked(WorkflowState.<P>notStarted().withInitialPlan(plan, 0))
                 .cbor()
                 .bytes();
     }
 
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The bytes come from a plan of this workflow.
-    <P> P decodePlan(byte[] encoded) {
-        return Objects.requireNonNull(
-                ((WorkflowState<P>) protocol.decodeState(new EncodedValue(protocol.name(), new Cbor(encoded)))).plan());
+    /**
+     * Checks that an initial plan can be encoded and decoded again. A stored plan that cannot be decoded would make
+     * every recovery fail.
+     *
+     * @throws UnserializableMessage if the plan cannot be encoded or decoded, or is too large
+     */
+    void requireStorable(Object plan) {
+        byte[] encoded = plans().encode(plan);
+        requireWithinLimit(encoded.length);
+        plans().decode(encoded);
+    }
+
+    /** Returns whether a state's plans leave so much room that it certainly fits, provided that it has no flow. */
+    boolean leavesRoom(@Nullable Object initialPlan, Object currentPlan) {
+        return plans().sizeOf(initialPlan) + plans().sizeOf(currentPlan) < MAX_STATE_BYTES / 2;
     }
 
     /**
-     * Checks that a state can be encoded and decoded again. A stored state that cannot be decoded would make every
-     * recovery fail.
+     * Checks the size of a state whose plans are known to be readable.
      *
-     * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
+     * @throws UnserializableMessage if the state is too large
      */
-    void requireStorable(WorkflowState<?> state) {
-        EncodedValue encoded = protocol.encodeState(state);
-        requireWithinLimit(encoded);
-        protocol.decodeState(encoded);
-    }
-
-    /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */
     void requireSmallEnough(WorkflowState<?> state) {
-        requireWithinLimit(protocol.encodeStateUnchecked(state));
+        requireWithinLimit(protocol.encodeStateUnchecked(state).cbor().size());
     }
 
-    private void requireWithinLimit(EncodedValue encoded) {
-        if (encoded.cbor().size() > MAX_STATE_BYTES) {
-            throw new UnserializableMessage("the state of " + workflow + " has "
-                    + encoded.cbor().size() + " bytes, more than the " + MAX_STATE_BYTES + " that can be stored");
+    private void requireWithinLimit(int bytes) {
+        if (bytes > MAX_STATE_BYTES) {
+            throw new UnserializableMessage("the state of " + workflow + " has " + bytes + " bytes, more than the "
+                    + MAX_STATE_BYTES + " that can be stored");
         }
     }
 

@@ -220,8 +220,9 @@ final class Transition<P> {
         }
         KeepResult<P> kept = context.invoker().applyResultToPlan(step, plan(), result, (newPlan, oldPlan) -> {
             // If the plan is too large, calls that have a result give up theirs, or two of them would block each other.
-            boolean fits = tryPinning(newPlan, pinForOtherCalls(run, oldPlan, true))
-                    || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, false));
+            boolean fits = certainlyFits(newPlan)
+                    || tryPinning(newPlan, pinForOtherCalls(run, true))
+                    || tryPinning(newPlan, pinForOtherCalls(run, false));
             if (fits) {
                 standingBranches.onPlanChanged(main.progress().step(), oldPlan, newPlan, isFromOutside);
             }
@@ -229,6 +230,13 @@ final class Transition<P> {
         });
         plan = kept.plan();
         return kept;
+    }
+
+    /** Spares a plain sequence of steps, which pins no plan, from encoding its whole state twice for each write. */
+    private boolean certainlyFits(P newPlan) {
+        return fanOut == null
+                && main.saga().flow().equals(FlowState.EMPTY)
+                && context.invoker().leavesRoom(before.plan(), newPlan);
     }
 
     /** Returns false if the new plan can be stored only without the pinned ones, and throws if it cannot at all. */
@@ -245,7 +253,7 @@ final class Transition<P> {
         }
     }
 
-    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, byte[] oldPlan, boolean includesAnswered) {
+    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, boolean includesAnswered) {
         Set<String> needed = new HashSet<>();
         List<String> unpinned = new ArrayList<>();
         for (BranchRun<P> branch : activeBranches()) {
@@ -257,7 +265,10 @@ final class Transition<P> {
                 }
             }
         }
-        return pinnedPlans.retain(needed).with(unpinned, oldPlan);
+        PinnedPlans retained = pinnedPlans.retain(needed);
+        return unpinned.isEmpty()
+                ? retained
+                : retained.with(unpinned, context.invoker().encodeForPinning(plan()));
     }
 
     private boolean hasAttemptedCall(BranchRun<P> branch) {
@@ -269,7 +280,7 @@ final class Transition<P> {
     }
 
     private P planFor(StepRun<P> run) {
-        return pinnedPlans.contains(run.tag()) ? context.invoker().decodePlan(pinnedPlans.get(run.tag())) : plan();
+        return pinnedPlans.contains(run.tag()) ? context.invoker().plans().decode(pinnedPlans.get(run.tag())) : plan();
     }
 
     private @Nullable Decisions decisions(PinnedPlans pinned) {

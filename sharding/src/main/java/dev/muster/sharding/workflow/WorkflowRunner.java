@@ -27,6 +27,7 @@ import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -220,7 +221,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     private Persisted<WorkflowState<P>> start(WorkflowState<P> started, @Nullable ParentLink parent) {
-        context().invoker().requireStorable(started);
+        context().invoker().requireStorable(Objects.requireNonNull(started.plan()));
         Transition<P> transition = new Transition<>(context(), started);
         Saga saga = transition.main().saga();
         if (parent != null) {

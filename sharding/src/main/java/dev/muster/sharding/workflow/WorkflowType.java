@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Describes a workflow class to the codec and the entity core, and recognizes workflows in stored schemas. */
-public record WorkflowType(Class<?> workflowClass, List<String> steps) implements ProcessType {
+public final class WorkflowType implements ProcessType {
     /** The built-in requests that contain the plan only as the state or the start request does. */
     public static final Set<String> PLAN_COPIES =
             Set.of("Workflow.AwaitResult", "Workflow.StartChild", WorkflowType.RUN_REQUEST);
@@ -23,6 +23,16 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
 
     private static final String START_REQUEST = "Workflow.Start";
     private static final String RUN_REQUEST = "Workflow.RunToEnd";
+
+    private final Class<?> workflowClass;
+    private final List<String> steps;
+    private final PlanCodec planCodec;
+
+    public WorkflowType(Class<?> workflowClass, List<String> steps) {
+        this.workflowClass = workflowClass;
+        this.steps = steps;
+        this.planCodec = new PlanCodec(workflowClass);
+    }
 
     public static JavaType planTypeOf(Class<?> workflowClass) {
         return WireCodec.typeFactory().constructType(workflowClass).findTypeParameters(Workflow.class)[1];
@@ -42,6 +52,15 @@ public record WorkflowType(Class<?> workflowClass, List<String> steps) implement
     /** Returns whether a schema is from a version of Muster that stores loops, branches and children. */
     static boolean supportsGraphs(EntitySchema schema) {
         return schema.hasRecord("Workflow.Flow");
+    }
+
+    PlanCodec planCodec() {
+        return planCodec;
+    }
+
+    @Override
+    public List<String> steps() {
+        return steps;
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.codec;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.AlwaysReadable;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
@@ -28,6 +29,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -104,6 +106,8 @@ final class ReadBackCheck {
                 return number.intValue();
             } else if (value instanceof Double number) {
                 return number.doubleValue();
+            } else if (value instanceof UUID id) {
+                return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
             }
             return value;
         }
@@ -183,7 +187,7 @@ final class ReadBackCheck {
         } else if (raw == URI.class) {
             Copier scalar = new ScalarCopier(raw);
             return (value, pass) -> scalar.copy(requireParsable(value), pass);
-        } else if (raw.isPrimitive() || KotlinClass.isUnit(raw)) {
+        } else if (raw.isPrimitive() || KotlinClass.isUnit(raw) || raw.isAnnotationPresent(AlwaysReadable.class)) {
             return SHARED;
         } else if (raw.isEnum()) {
             return new ScalarCopier(raw);

@@ -108,12 +108,12 @@ public final class TypeCodec {
      *
      * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
      */
-    Cbor encodeForStorage(@Nullable Object value) {
+    public Cbor encodeForStorage(@Nullable Object value) {
         Cbor encoded = encode(value, Integer.MAX_VALUE); // The check below covers the limits of the parser.
         try {
             if (!readBackCheck().isCertainlyReadable(value)) {
                 requireWithinReadLimits(encoded.bytes());
-                decode(encoded);
+                decode(MergeDetector.readerFor(type), encoded);
             }
             return encoded;
         } catch (IOException overLimit) {

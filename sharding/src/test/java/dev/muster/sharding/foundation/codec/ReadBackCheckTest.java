@@ -277,6 +277,43 @@ class ReadBackCheckTest {
         assertThat(((Typed) codec.decode(stored)).days()).containsExactly(LocalDate.of(2026, 12, 31));
     }
 
+    record Holidays(Set<LocalDate> days, Map<LocalDate, String> names) {}
+
+    @Test
+    void refuses_a_set_in_which_an_element_of_another_class_is_read_as_a_duplicate() {
+        Holidays holidays = new Holidays(cast(Set.of(LocalDate.of(2026, 12, 31), "2026-12-31")), null);
+
+        assertThatThrownBy(() -> TypeCodec.of(Holidays.class).encodeForStorage(holidays))
+                .isInstanceOf(UnserializableMessage.class)
+                .hasStackTraceContaining("distinct elements of a set are read as one");
+    }
+
+    @Test
+    void refuses_a_map_in_which_a_key_of_another_class_is_read_as_a_duplicate() {
+        Holidays holidays = new Holidays(null, cast(Map.of(LocalDate.of(2026, 12, 31), "a", "2026-12-31", "b")));
+
+        assertThatThrownBy(() -> TypeCodec.of(Holidays.class).encodeForStorage(holidays))
+                .isInstanceOf(UnserializableMessage.class)
+                .hasStackTraceContaining("distinct keys of a map are read as one");
+    }
+
+    record Move(UUID from, UUID to) {
+        @SuppressWarnings("ReferenceEquality")
+        Move {
+            if (from != to) {
+                throw new IllegalArgumentException("not the same account");
+            }
+        }
+    }
+
+    @Test
+    void refuses_a_value_whose_constructor_depends_on_the_identity_of_a_uuid() {
+        UUID account = new UUID(1, 2);
+
+        assertThatThrownBy(() -> TypeCodec.of(Move.class).encodeForStorage(new Move(account, account)))
+                .hasMessageContaining("cannot be decoded once it is stored");
+    }
+
     record Calendar(List<Month> months, Map<Month, Integer> days, List<BigInteger> counts) {}
 
     @Test

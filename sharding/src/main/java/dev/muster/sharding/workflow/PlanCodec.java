@@ -1,0 +1,45 @@
+package dev.muster.sharding.workflow;
+
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes a plan without the rest of its workflow's state, which is usually much larger. Every step that changes the
+ * plan has to copy and check it. Thread safe.
+ */
+final class PlanCodec {
+    private final TypeCodec codec;
+
+    /** Gives a plan the name and the nesting depth that it has in a workflow's state. */
+    record Holder<P>(@Nullable P plan) {}
+
+    PlanCodec(Class<?> workflowClass) {
+        this.codec = TypeCodec.of(
+                WireCodec.typeFactory().constructParametricType(Holder.class, WorkflowType.planTypeOf(workflowClass)),
+                "the plan of " + workflowClass.getSimpleName());
+    }
+
+    /**
+     * Encodes a plan.
+     *
+     * @throws UnserializableMessage if it cannot be encoded, or would not be read back whole
+     */
+    byte[] encode(Object plan) {
+        return codec.encodeForStorage(new Holder<>(plan)).bytes();
+    }
+
+    /** Returns the encoded size of a plan that is known to be readable. */
+    int sizeOf(@Nullable Object plan) {
+        return codec.encode(new Holder<>(plan)).size();
+    }
+
+    /** Decodes the result of {@link #encode}, or the initial plan of an encoded state. */
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The bytes come from a plan of this workflow.
+    <P> P decode(byte[] encoded) {
+        return Objects.requireNonNull(((Holder<P>) Objects.requireNonNull(codec.decode(new Cbor(encoded)))).plan());
+    }
+}
