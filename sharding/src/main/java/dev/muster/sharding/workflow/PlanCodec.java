@@ -40,6 +40,10 @@ final class PlanCodec {
     /** Decodes the result of {@link #encode}, or the initial plan of an encoded state. */
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The bytes come from a plan of this workflow.
     <P> P decode(byte[] encoded) {
-        return Objects.requireNonNull(((Holder<P>) Objects.requireNonNull(codec.decode(new Cbor(encoded)))).plan());
+        P plan = ((Holder<P>) Objects.requireNonNull(codec.decode(new Cbor(encoded)))).plan();
+        if (plan == null) {
+            throw new UnserializableMessage("the plan of a workflow must not be null");
+        }
+        return plan;
     }
 }

@@ -94,9 +94,10 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         return ((WorkflowType) Objects.requireNonNull(protocol.process())).planCodec();
     }
 
-    /** Encodes a plan in the stored format of a pinned one, which is a state that has only this plan. */
-    <P> byte[] encodeForPinning(P plan) {
-        return protocol.encodeStateUnchecked(WorkflowState.<P>notStarted().withInitialPlan(plan, 0))
+    /** Converts an encoded plan to the stored format of a pinned one, which is a state that has only this plan. */
+    byte[] encodeForPinning(byte[] encodedPlan) {
+        Object plan = plans().decode(encodedPlan);
+        return protocol.encodeStateUnchecked(WorkflowState.notStarted().withInitialPlan(plan, 0))
                 .cbor()
                 .bytes();
     }

@@ -221,8 +221,8 @@ final class Transition<P> {
         KeepResult<P> kept = context.invoker().applyResultToPlan(step, plan(), result, (newPlan, oldPlan) -> {
             // If the plan is too large, calls that have a result give up theirs, or two of them would block each other.
             boolean fits = certainlyFits(newPlan)
-                    || tryPinning(newPlan, pinForOtherCalls(run, true))
-                    || tryPinning(newPlan, pinForOtherCalls(run, false));
+                    || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, true))
+                    || tryPinning(newPlan, pinForOtherCalls(run, oldPlan, false));
             if (fits) {
                 standingBranches.onPlanChanged(main.progress().step(), oldPlan, newPlan, isFromOutside);
             }
@@ -253,7 +253,7 @@ final class Transition<P> {
         }
     }
 
-    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, boolean includesAnswered) {
+    private PinnedPlans pinForOtherCalls(StepRun<P> finishing, byte[] oldPlan, boolean includesAnswered) {
         Set<String> needed = new HashSet<>();
         List<String> unpinned = new ArrayList<>();
         for (BranchRun<P> branch : activeBranches()) {
@@ -268,7 +268,7 @@ final class Transition<P> {
         PinnedPlans retained = pinnedPlans.retain(needed);
         return unpinned.isEmpty()
                 ? retained
-                : retained.with(unpinned, context.invoker().encodeForPinning(plan()));
+                : retained.with(unpinned, context.invoker().encodeForPinning(oldPlan));
     }
 
     private boolean hasAttemptedCall(BranchRun<P> branch) {

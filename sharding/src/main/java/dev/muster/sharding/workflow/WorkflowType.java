@@ -11,6 +11,7 @@ import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Describes a workflow class to the codec and the entity core, and recognizes workflows in stored schemas. */
 public final class WorkflowType implements ProcessType {
@@ -26,12 +27,13 @@ public final class WorkflowType implements ProcessType {
 
     private final Class<?> workflowClass;
     private final List<String> steps;
-    private final PlanCodec planCodec;
+
+    /** Created on first use, which is after the class has been validated. */
+    private volatile @Nullable PlanCodec planCodec;
 
     public WorkflowType(Class<?> workflowClass, List<String> steps) {
         this.workflowClass = workflowClass;
         this.steps = steps;
-        this.planCodec = new PlanCodec(workflowClass);
     }
 
     public static JavaType planTypeOf(Class<?> workflowClass) {
@@ -55,7 +57,12 @@ public final class WorkflowType implements ProcessType {
     }
 
     PlanCodec planCodec() {
-        return planCodec;
+        PlanCodec cached = planCodec;
+        if (cached == null) {
+            cached = new PlanCodec(workflowClass);
+            planCodec = cached;
+        }
+        return cached;
     }
 
     @Override

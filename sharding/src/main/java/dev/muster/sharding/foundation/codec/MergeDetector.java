@@ -13,34 +13,26 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.CollectionType;
-import com.fasterxml.jackson.databind.type.MapType;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import java.io.IOException;
-import java.util.Map;
 import java.util.Set;
 
 /**
- * Decodes a set or a map, and fails if it ends up with fewer elements than were stored. A schema cannot show that if the
- * elements have their own {@code equals} or {@code compareTo}. This is slow, so recovery does not use it.
+ * Decodes a set, and fails if it ends up with fewer elements than were stored. A schema cannot show that if the
+ * elements have their own {@code equals} or {@code compareTo}. Only the release check decodes this way.
  */
 final class MergeDetector extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;
 
-    private static final SimpleModule DETECTING = new SimpleModule().setDeserializerModifier(new ContainerModifier());
+    private static final SimpleModule DETECTING = new SimpleModule().setDeserializerModifier(new SetModifier());
 
-    private static final class ContainerModifier extends BeanDeserializerModifier {
+    private static final class SetModifier extends BeanDeserializerModifier {
         private static final long serialVersionUID = 1L;
 
         @Override
         public JsonDeserializer<?> modifyCollectionDeserializer(
                 DeserializationConfig config, CollectionType type, BeanDescription bean, JsonDeserializer<?> standard) {
             return type.isTypeOrSubTypeOf(Set.class) ? new MergeDetector(standard) : standard;
-        }
-
-        @Override
-        public JsonDeserializer<?> modifyMapDeserializer(
-                DeserializationConfig config, MapType type, BeanDescription bean, JsonDeserializer<?> standard) {
-            return new MergeDetector(standard);
         }
     }
 
@@ -63,16 +55,14 @@ final class MergeDetector extends DelegatingDeserializer {
         Object decoded = super.deserialize(stored.asParserOnFirstToken(), context);
         if (decoded instanceof Set<?> set && set.size() < countElements(stored.asParserOnFirstToken())) {
             throw JsonMappingException.from(in, "distinct elements of a set are read as one");
-        } else if (decoded instanceof Map<?, ?> map && map.size() < countElements(stored.asParserOnFirstToken())) {
-            throw JsonMappingException.from(in, "distinct keys of a map are read as one");
         }
         return decoded;
     }
 
-    private static int countElements(JsonParser in) throws IOException {
+    private static int countElements(JsonParser array) throws IOException {
         int count = 0;
-        for (JsonToken token = in.nextValue(); token != null && !token.isStructEnd(); token = in.nextValue()) {
-            in.skipChildren();
+        for (JsonToken token = array.nextToken(); token != null && !token.isStructEnd(); token = array.nextToken()) {
+            array.skipChildren();
             count++;
         }
         return count;

@@ -112,8 +112,7 @@ public final class TypeCodec {
         Cbor encoded = encode(value, Integer.MAX_VALUE); // The check below covers the limits of the parser.
         try {
             if (!readBackCheck().isCertainlyReadable(value)) {
-                requireWithinReadLimits(encoded.bytes());
-                decode(MergeDetector.readerFor(type), encoded);
+                requireReadBackWhole(encoded);
             }
             return encoded;
         } catch (IOException overLimit) {
@@ -127,6 +126,15 @@ public final class TypeCodec {
         }
     }
 
+    /** Elements of different classes, which an unchecked cast can put in one set or map, may be decoded as equal. */
+    private void requireReadBackWhole(Cbor encoded) throws IOException, ReadBackCheck.DataLossException {
+        int tokens = readAllTokens(encoded.bytes());
+        if (readAllTokens(encode(decode(encoded), Integer.MAX_VALUE).bytes()) < tokens) {
+            throw new ReadBackCheck.DataLossException(
+                    "decoding drops a part of it, such as an element or a key of the wrong class");
+        }
+    }
+
     private Cbor encode(@Nullable Object value, int maxUnverifiedBytes) {
         try {
             byte[] bytes = writer().writeValueAsBytes(GenericRoot.wrap(type, value));
@@ -136,7 +144,7 @@ public final class TypeCodec {
                         + " that can be sent (muster.largest-message) or stored");
             }
             if (bytes.length > maxUnverifiedBytes) {
-                requireWithinReadLimits(bytes);
+                readAllTokens(bytes);
             }
             return new Cbor(bytes);
         } catch (IOException failure) {
@@ -208,8 +216,12 @@ public final class TypeCodec {
         return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
     }
 
-    /** Reads every token as {@link #decode} would, because Jackson's writer limits only the nesting depth. */
-    private static void requireWithinReadLimits(byte[] bytes) throws IOException {
+    /**
+     * Reads every token as {@link #decode} would, and returns their number. This enforces the limits of the parser,
+     * because Jackson's writer limits only the nesting depth.
+     */
+    private static int readAllTokens(byte[] bytes) throws IOException {
+        int count = 0;
         try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
                 if (token == JsonToken.VALUE_STRING) {
@@ -217,8 +229,10 @@ public final class TypeCodec {
                 } else if (token.isNumeric()) {
                     in.getNumberValue();
                 }
+                count++;
             }
         }
+        return count;
     }
 
     private ReadBackCheck readBackCheck() {

@@ -5,6 +5,11 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.spi.WorkflowOrigin;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +57,28 @@ public record WorkflowState<P>(
         public String text() {
             return reason.substring(Math.min(textOffset, reason.length()));
         }
+    }
+
+    /** If the plan's type is an optional, the decoder returns one of these for a missing plan too. */
+    private static final List<Object> EMPTY_OPTIONALS =
+            List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty());
+
+    public WorkflowState {
+        if (startedMillis == 0 && progress.phase() == SagaPhase.NEW && isEmptyOptional(plan)) {
+            plan = null;
+            changed = null;
+        }
+    }
+
+    private static boolean isEmptyOptional(@Nullable Object plan) {
+        return plan != null && EMPTY_OPTIONALS.stream().anyMatch(empty -> empty.equals(plan));
+    }
+
+    private static boolean isOptional(Object plan) {
+        return plan instanceof Optional
+                || plan instanceof OptionalInt
+                || plan instanceof OptionalLong
+                || plan instanceof OptionalDouble;
     }
 
     public static <P> WorkflowState<P> notStarted() {
@@ -127,11 +154,11 @@ public record WorkflowState<P>(
                 initialPlan, null, startMillis, progress, flow, null, null, null, false, keyedRunMillis, null);
     }
 
-    /** Returns a copy with the given plan. The initial plan is not stored twice. */
+    /** Returns a copy with the given plan. The initial plan is not stored twice, unless it is an optional. */
     public WorkflowState<P> withPlan(P currentPlan) {
         return new WorkflowState<>(
                 plan,
-                currentPlan == plan ? null : currentPlan,
+                currentPlan == plan && !isOptional(currentPlan) ? null : currentPlan,
                 startedMillis,
                 progress,
                 flow,

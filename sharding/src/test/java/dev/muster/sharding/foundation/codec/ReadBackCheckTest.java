@@ -285,7 +285,7 @@ class ReadBackCheckTest {
 
         assertThatThrownBy(() -> TypeCodec.of(Holidays.class).encodeForStorage(holidays))
                 .isInstanceOf(UnserializableMessage.class)
-                .hasStackTraceContaining("distinct elements of a set are read as one");
+                .hasMessageContaining("would not be read back whole");
     }
 
     @Test
@@ -294,7 +294,7 @@ class ReadBackCheckTest {
 
         assertThatThrownBy(() -> TypeCodec.of(Holidays.class).encodeForStorage(holidays))
                 .isInstanceOf(UnserializableMessage.class)
-                .hasStackTraceContaining("distinct keys of a map are read as one");
+                .hasMessageContaining("would not be read back whole");
     }
 
     record Move(UUID from, UUID to) {
