@@ -95,6 +95,14 @@ class WorkflowPlansTest {
         assertThat(finalPlanOf(kit)).isEmpty();
     }
 
+    @Test
+    void an_optional_plan_that_would_leave_no_room_for_the_steps_is_refused_at_the_start() {
+        EntityKit<Discount> kit = EntityKit.of(Discount::new, "d");
+        Optional<String> plan = Optional.of("x".repeat((8 << 20) - 20_000));
+
+        assertThatThrownBy(() -> kit.ask(Workflow.start(plan))).hasStackTraceContaining("that can be stored");
+    }
+
     @SuppressWarnings("rawtypes")
     static final class Untyped extends Workflow {}
 

@@ -3,6 +3,7 @@ package dev.muster.sharding.workflow;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -103,15 +104,15 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     }
 
     /**
-     * Checks that an initial plan can be encoded and decoded again. A stored plan that cannot be decoded would make
-     * every recovery fail.
+     * Checks that a state can be encoded and decoded again. A stored state that cannot be decoded would make every
+     * recovery fail.
      *
-     * @throws UnserializableMessage if the plan cannot be encoded or decoded, or is too large
+     * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
      */
-    void requireStorable(Object plan) {
-        byte[] encoded = plans().encode(plan);
-        requireWithinLimit(encoded.length);
-        plans().decode(encoded);
+    void requireStorable(WorkflowState<?> state) {
+        EncodedValue encoded = protocol.encodeState(state);
+        requireWithinLimit(encoded);
+        protocol.decodeState(encoded);
     }
 
     /** Returns whether a state's plans leave so much room that it certainly fits, provided that it has no flow. */
@@ -119,19 +120,15 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         return plans().sizeOf(initialPlan) + plans().sizeOf(currentPlan) < MAX_STATE_BYTES / 2;
     }
 
-    /**
-     * Checks the size of a state whose plans are known to be readable.
-     *
-     * @throws UnserializableMessage if the state is too large
-     */
+    /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */
     void requireSmallEnough(WorkflowState<?> state) {
-        requireWithinLimit(protocol.encodeStateUnchecked(state).cbor().size());
+        requireWithinLimit(protocol.encodeStateUnchecked(state));
     }
 
-    private void requireWithinLimit(int bytes) {
-        if (bytes > MAX_STATE_BYTES) {
-            throw new UnserializableMessage("the state of " + workflow + " has " + bytes + " bytes, more than the "
-                    + MAX_STATE_BYTES + " that can be stored");
+    private void requireWithinLimit(EncodedValue encoded) {
+        if (encoded.cbor().size() > MAX_STATE_BYTES) {
+            throw new UnserializableMessage("the state of " + workflow + " has "
+                    + encoded.cbor().size() + " bytes, more than the " + MAX_STATE_BYTES + " that can be stored");
         }
     }
 

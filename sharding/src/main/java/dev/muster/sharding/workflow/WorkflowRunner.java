@@ -27,7 +27,6 @@ import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -217,11 +216,14 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     private WorkflowState<P> initialStateOf(P plan) {
-        return context().storedState().withInitialPlan(plan, context().nowMillis());
+        return context()
+                .storedState()
+                .withInitialPlan(plan, context().nowMillis())
+                .withPlan(plan);
     }
 
     private Persisted<WorkflowState<P>> start(WorkflowState<P> started, @Nullable ParentLink parent) {
-        context().invoker().requireStorable(Objects.requireNonNull(started.plan()));
+        context().invoker().requireStorable(started);
         Transition<P> transition = new Transition<>(context(), started);
         Saga saga = transition.main().saga();
         if (parent != null) {

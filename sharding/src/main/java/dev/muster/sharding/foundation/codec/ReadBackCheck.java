@@ -413,6 +413,10 @@ final class ReadBackCheck {
             for (int index = 0; index < arguments.length; index++) {
                 arguments[index] =
                         pass.copy(copiers.get(index), components.get(index).readValue(value));
+                // The decoder passes an empty optional in place of null.
+                pass.needsDecoding |= arguments[index] == null
+                        && OptionalModule.isOptional(
+                                components.get(index).field().getType());
             }
             boolean areArgumentsReadOnly = pass.mutableParts == mutablePartsBefore;
             Object copy = constructor == null

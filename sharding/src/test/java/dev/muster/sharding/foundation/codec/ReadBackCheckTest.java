@@ -314,6 +314,20 @@ class ReadBackCheckTest {
                 .hasMessageContaining("cannot be decoded once it is stored");
     }
 
+    record Draft(Optional<String> note, List<String> lines) {
+        Draft {
+            lines = note == null ? lines : List.of();
+        }
+    }
+
+    @Test
+    void refuses_a_value_that_loses_data_once_its_null_optional_is_read_as_empty() {
+        Draft draft = new Draft(cast(null), List.of("a"));
+
+        assertThatThrownBy(() -> TypeCodec.of(Draft.class).encodeForStorage(draft))
+                .hasMessageContaining("would not be read back whole");
+    }
+
     record Calendar(List<Month> months, Map<Month, Integer> days, List<BigInteger> counts) {}
 
     @Test
