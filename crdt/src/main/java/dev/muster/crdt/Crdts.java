@@ -34,12 +34,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -77,6 +76,9 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
 
     private static final int MAX_TIMEOUT_THREADS = 1024;
     private static final int MAX_LOG_THREADS = 4;
+    private static final String DOWNED =
+            "CRDT replication has stopped, because this node was downed; restart its process";
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(100);
 
     /** The dispatcher of Pekko's own actors. Application code can block the other dispatchers. */
     private static final String INTERNAL_DISPATCHER = "pekko.actor.internal-dispatcher";
@@ -94,7 +96,9 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     private final DurableKeyPrefixes durablePrefixes;
     private final HandOverPlaces places;
     private final HandOverCourier courier;
-    private final Queue<CompletableFuture<Void>> pendingTransfers = new ConcurrentLinkedQueue<>();
+    private final Set<CompletableFuture<?>> pendingRequests = ConcurrentHashMap.newKeySet();
+    /** Why requests fail at once, or null while replication is running. */
+    private volatile @Nullable String stopReason;
 
     /** Completes when replication has stopped and the unacknowledged writes have been handed over. */
     private final CompletableFuture<Done> handedOver;
@@ -163,6 +167,8 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
             actor.tell(new ReplicatorActor.MembershipChanged(event));
             if (event instanceof MembershipEvent.Up && event.node().equals(self)) {
                 courier.onSelfUp();
+            } else if (event instanceof MembershipEvent.Downed && event.node().equals(self)) {
+                failPendingRequests(DOWNED);
             } else if (event instanceof MembershipEvent.Removed) {
                 courier.onMemberRemoved();
             }
@@ -182,6 +188,10 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
      * Starts replication without durable keys. Call this method once per actor system. When the node leaves the cluster
      * through Pekko's coordinated shutdown, for example after a SIGTERM, replication stops as if by {@link #close} once
      * the entity shards have been handed off.
+     *
+     * <p>Unlike a {@code Node}, an instance that is started here has no hand-overs. If it is downed or stops before the
+     * other members have acknowledged its writes, it logs an error and those writes are lost. Use {@link #flush} for
+     * writes that must survive.
      *
      * @param system an actor system that uses the cluster provider
      * @param membership the membership of the same system; the caller remains responsible for closing it
@@ -212,6 +222,11 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                 settings,
                 durableLog,
                 HandOverSetup.of(system).places());
+        if (node.places.all().isEmpty()) {
+            LOG.warn(
+                    "Replicated data was started without a Node, so it has no hand-overs. Writes that the other members"
+                            + " have not acknowledged are lost if this node is downed; flush those that must survive.");
+        }
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
         // Flush while the node is still Up, so that it can become the log writer if the other members are stopping too.
         shutdown.addTask(
@@ -268,6 +283,13 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
         return transfer(DataTransfers.Goal.RECEIVED, timeout);
     }
 
+    /** Works like {@link #received}, but fails only when no data has arrived for the given time. */
+    @Internal
+    public CompletionStage<Void> receivedUnlessStalled(Duration timeout) {
+        return sendRequest(
+                promise -> new ReplicatorActor.Transfer(DataTransfers.Goal.JOINED, timeout, promise), MAX_TIMEOUT);
+    }
+
     /**
      * Returns one page of the top-level keys that have a value in this node's copy, in the order of
      * {@link String#compareTo}.
@@ -304,7 +326,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                 .runAfterEither(logClient.corruption(), () -> {})
                 .runAfterEither(ended, () -> {})
                 .exceptionally(cause -> {
-                    String reason = stopped.isDone()
+                    String reason = stopped.isDone() || stopReason != null
                             ? "This node was downed or stopped before the durable keys were restored; "
                                     + "start it again"
                             : logClient
@@ -372,12 +394,13 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     }
 
     /**
-     * Waits until enough members have received everything that this node has written so far. With {@link Level#STORED},
+     * Waits until enough members have received everything that this node has written or removed so far. With {@link Level#STORED},
      * it instead waits until this node's writes to durable keys are in the store.
      *
      * @param timeout positive and at most 100 days
      * @return a stage that fails with {@link LevelNotReached} if too few members acknowledge in time, or immediately if
-     *     the cluster has too few members
+     *     the cluster has too few members. It fails at once with {@link IllegalStateException} if this node has been
+     *     downed or has stopped
      * @throws IllegalStateException if the level is {@link Level#STORED} and this node has no durable keys
      */
     @Override
@@ -476,13 +499,19 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
 
     /**
      * Sends a command to the replicator and returns its promise. The actor enforces the timeout; the fallback timer
-     * here covers an actor that has stopped.
+     * here covers an actor that is stuck.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // The dependent future only cleans up after the promise.
     private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
         CompletableFuture<T> promise = new CompletableFuture<>();
+        pendingRequests.add(promise);
+        promise.whenComplete((result, failure) -> pendingRequests.remove(promise));
+        if (stopReason != null) {
+            promise.completeExceptionally(new IllegalStateException(stopReason));
+            return promise;
+        }
         actor.tell(command.apply(promise));
         ScheduledTask timedOut = threads.schedule(
                 timeout.plusMillis(REPLY_GRACE_MILLIS),
@@ -495,19 +524,14 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
 
     /** Waits for data to move between this node and its peers. */
     private CompletionStage<Void> transfer(DataTransfers.Goal goal, Duration timeout) {
-        CompletableFuture<Void> moved = this.<Void>sendRequest(
-                        promise -> new ReplicatorActor.Transfer(goal, timeout, promise), timeout)
-                .toCompletableFuture();
-        pendingTransfers.add(moved);
-        if (stopped.isDone()) {
-            failPendingTransfers();
-        }
-        return moved.whenComplete((done, failure) -> pendingTransfers.removeIf(CompletableFuture::isDone));
+        return sendRequest(promise -> new ReplicatorActor.Transfer(goal, timeout, promise), timeout);
     }
 
-    private void failPendingTransfers() {
-        pendingTransfers.forEach(
-                moved -> moved.completeExceptionally(new IllegalStateException("CRDT replication has stopped")));
+    /** Fails each request on a thread of its own, because its callbacks may block. */
+    private void failPendingRequests(String reason) {
+        stopReason = stopReason == null ? reason : stopReason;
+        pendingRequests.forEach(promise ->
+                timeoutExecutor.execute(() -> promise.completeExceptionally(new IllegalStateException(stopReason))));
     }
 
     private boolean awaitDataSafe() {
@@ -563,6 +587,9 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
             store.signalAllListeners();
             courier.close();
             topics.closeLocalSessions();
+            if (isDowned) {
+                failPendingRequests(DOWNED);
+            }
             actor.tell(isDowned ? ReplicatorActor.Stopping.DOWNED : ReplicatorActor.Close.INSTANCE);
         }
         return handedOver;
@@ -572,7 +599,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     private Done handOver() {
         membershipSubscription.close();
         courier.close();
-        failPendingTransfers();
+        failPendingRequests("CRDT replication has stopped");
         HandOver handOver =
                 new HandOver(store.replica(), places.clusterId().getAsLong(), durablePrefixes, store.collectHandOver());
         boolean isStored = log == null || stats.areWritesStored() || store.writeCount() == storedWriteCount;

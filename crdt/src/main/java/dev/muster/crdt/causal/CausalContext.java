@@ -1,5 +1,7 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -127,7 +129,17 @@ public final class CausalContext {
 
     /** Returns whether this context is a subset of the other. */
     public boolean leq(CausalContext other) {
-        return subtract(other).isEmpty();
+        for (int index = 0; index < replicas.length; index++) {
+            long[] own = runs[index];
+            long[] others = other.runsOf(replicas[index]);
+            for (int i = 0; i < own.length; i += 2) {
+                int at = indexOfFirstRunFrom(others, own[i]);
+                if (at == others.length || others[at] > own[i] || others[at + 1] < own[i + 1]) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /** Returns this context without the dots of the given replicas. */
@@ -180,6 +192,40 @@ public final class CausalContext {
             }
         });
         return head.build();
+    }
+
+    /** Returns at most {@code maxRuns} runs of this context: the last ones of each replica, in equal shares. */
+    @Internal
+    public CausalContext tail(int maxRuns) {
+        if (runCount() <= maxRuns) {
+            return this;
+        }
+        int length = 2 * Math.max(1, maxRuns / replicas.length);
+        long[][] lastRuns = Arrays.stream(runs)
+                .map(all -> Arrays.copyOfRange(all, Math.max(0, all.length - length), all.length))
+                .toArray(long[][]::new);
+        return new CausalContext(replicas, lastRuns).head(maxRuns);
+    }
+
+    /** Returns the dots of this context that do not sort after the given one. */
+    @Internal
+    public CausalContext upTo(Dot end) {
+        return filterByReplica(replica -> replica < end.replica())
+                .union(intersect(of(end.replica(), 1, end.sequence())));
+    }
+
+    /** Splits this context, in order, into parts of at most {@code maxRuns} runs. */
+    @Internal
+    public List<CausalContext> slices(int maxRuns) {
+        List<Builder> parts = new ArrayList<>();
+        int[] count = {0};
+        forEachRun((replica, first, last) -> {
+            if (count[0]++ % maxRuns == 0) {
+                parts.add(new Builder());
+            }
+            parts.get(parts.size() - 1).add(replica, first, last);
+        });
+        return parts.stream().map(Builder::build).toList();
     }
 
     /** Passes each run to the visitor, ordered by replica and then by sequence number. */

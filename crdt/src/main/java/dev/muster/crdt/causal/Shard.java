@@ -135,6 +135,53 @@ public final class Shard {
     }
 
     /**
+     * Returns a hash of the live writes that have one of these dots. It takes time proportional to the number of the
+     * other live writes.
+     */
+    @Internal
+    public long hashOfWritesIn(CausalContext dots) {
+        long[] sum = {fingerprint};
+        forEachWrite(context.subtract(dots), write -> {
+            sum[0] -= write.hash();
+            return true;
+        });
+        return sum[0];
+    }
+
+    /** Returns those of the dots whose writes are live. */
+    @Internal
+    public CausalContext liveDotsIn(CausalContext dots) {
+        CausalContext.Builder live = new CausalContext.Builder();
+        forEachWrite(dots, write -> {
+            live.add(write.replica(), write.sequence(), write.sequence());
+            return true;
+        });
+        return live.build();
+    }
+
+    /** Returns those of the dots that have a replacement record. */
+    @Internal
+    public CausalContext recordedDotsIn(CausalContext dots) {
+        CausalContext.Builder recorded = new CausalContext.Builder();
+        forEachReplacement(dots, record -> {
+            recorded.add(record.dot());
+            return true;
+        });
+        return recorded.build();
+    }
+
+    /** Returns the dots that the given ones have replaced, as far as the retained records show. */
+    @Internal
+    public CausalContext replacedBy(CausalContext dots) {
+        CausalContext.Builder replaced = new CausalContext.Builder();
+        forEachReplacement(dots, record -> {
+            replaced.add(record.replaced());
+            return true;
+        });
+        return replaced.build();
+    }
+
+    /**
      * Returns the delta with which {@code replica} writes the content to the key.
      *
      * @param replaced the dots of earlier writes in this shard that the new write supersedes
@@ -155,7 +202,16 @@ public final class Shard {
         List<Replacement> removals = new ArrayList<>();
         long sequence = context.last(replica);
         for (CausalContext part : DeltaSplitter.split(replaced)) {
-            removals.add(new Replacement(new Dot(replica, ++sequence), withTransitivelyReplaced(part)));
+            CausalContext earlier = replacedBy(part);
+            CausalContext all = part.union(earlier);
+            List<CausalContext> groups = new ArrayList<>(List.of(all));
+            if (all.runCount() > MAX_REPLACED_RUNS) {
+                groups = new ArrayList<>(earlier.slices(MAX_REPLACED_RUNS));
+                groups.add(part);
+            }
+            for (CausalContext group : groups) {
+                removals.add(new Replacement(new Dot(replica, ++sequence), group));
+            }
         }
         return new Delta(List.of(), removals, CausalContext.EMPTY);
     }
@@ -179,20 +235,12 @@ public final class Shard {
 
     /**
      * Adds the dots that the given writes had themselves replaced, so that a receiver of the new write does not need
-     * the intermediate ones. If the result is too large they are omitted, and a member that is that far behind catches
-     * up by comparing digests.
+     * the intermediate ones. If there are too many, the older ones are omitted. A member that is that far behind gets
+     * them in a sweep.
      */
     private CausalContext withTransitivelyReplaced(CausalContext replaced) {
-        if (replacements.isEmpty()) {
-            return replaced;
-        }
-        CausalContext.Builder all = new CausalContext.Builder().add(replaced);
-        forEachReplacement(replaced, earlier -> {
-            all.add(earlier.replaced());
-            return true;
-        });
-        CausalContext built = all.build();
-        return built.runCount() <= MAX_REPLACED_RUNS ? built : replaced;
+        CausalContext all = replacements.isEmpty() ? replaced : replaced.union(replacedBy(replaced));
+        return all.runCount() <= MAX_REPLACED_RUNS ? all : replaced.union(all.tail(MAX_REPLACED_RUNS / 2));
     }
 
     /**
@@ -255,11 +303,7 @@ public final class Shard {
      */
     public Shard withoutReplacementsIn(CausalContext dots) {
         Editor editor = new Editor(this);
-        replacements.forEach(replacement -> {
-            if (dots.contains(replacement.dot()) && replacement.replaced().leq(dots)) {
-                editor.dropReplacement(replacement);
-            }
-        });
+        forEachReplacement(dots, record -> !record.replaced().leq(dots) || editor.dropReplacement(record));
         return editor.toShard();
     }
 

@@ -200,11 +200,7 @@ public record HandOver(
     }
 
     private void writeContext(FrameWriter writer, CausalContext context) {
-        List<CausalContext> slices = new ArrayList<>();
-        for (CausalContext rest = context; !rest.isEmpty(); rest = rest.subtract(rest.head(ITEMS_PER_LIST))) {
-            slices.add(rest.head(ITEMS_PER_LIST));
-        }
-        writeList(writer, slices, slice -> DeltaFormat.write(writer, replica, slice));
+        writeList(writer, context.slices(ITEMS_PER_LIST), slice -> DeltaFormat.write(writer, replica, slice));
     }
 
     private static CausalContext readContext(FrameReader reader, long replica) {

@@ -20,7 +20,7 @@ public record HandOverPlaces(
 
     private static final Logger LOG = OneLineLogger.of(HandOverPlaces.class);
 
-    List<HandOverPlace> all() {
+    public List<HandOverPlace> all() {
         List<HandOverPlace> places = new ArrayList<>();
         if (directory != null) {
             places.add(directory);
@@ -54,7 +54,7 @@ public record HandOverPlaces(
             LOG.error(
                     "Lost up to [{}] replicated writes, which the other members have not acknowledged, because there was no place to leave them: {}",
                     handOver.writeCount(),
-                    failures);
+                    failures.isEmpty() ? "replicated data that is started without a Node has no hand-overs" : failures);
         } else if (holder.equals(directory)) {
             LOG.warn(
                     "Left [{}] unacknowledged replicated writes in {}. Start a node with that directory to deliver them.",

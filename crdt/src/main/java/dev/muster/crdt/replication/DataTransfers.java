@@ -4,11 +4,13 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -18,83 +20,147 @@ import java.util.stream.IntStream;
 public final class DataTransfers {
     /** What a request waits for. */
     public enum Goal {
-        /** This node has what each reachable peer had. A joining node waits for this. */
+        /** This node has what each reachable peer had, and all that the other peers reported before they fell silent. */
         RECEIVED,
+
+        /** The same, but the timeout starts again whenever data arrives. A joining node waits for this. */
+        JOINED,
+
         /**
          * Each reachable peer that is not known to be leaving has what this node had. One is not enough, because it may
          * be about to leave too.
          */
         HELD_BY_REMAINING,
+
         /** Every peer has what this node had. */
-        HELD_BY_ALL
+        HELD_BY_ALL;
+
+        private boolean isIncoming() {
+            return this == RECEIVED || this == JOINED;
+        }
     }
 
-    /**
-     * A waiting request.
-     *
-     * @param contexts this node's contexts at the start
-     * @param doneShards for each peer, the shards that are known to have moved
-     * @param firstReports for each peer, the first context that it has reported for each shard
-     */
-    private record Request(
-            long id,
-            Goal goal,
-            long deadlineNanos,
-            List<CausalContext> contexts,
-            Map<NodeId, BitSet> doneShards,
-            Map<NodeId, Map<Integer, CausalContext>> firstReports) {}
+    /** A peer that a request has involved, and the round from which its reports count. */
+    private record Source(Neighbor peer, long round) {}
 
-    private final Keyspace keyspace;
-    private final List<Request> waiting = new ArrayList<>();
-
-    DataTransfers(Keyspace keyspace) {
-        this.keyspace = keyspace;
-    }
-
-    void add(long requestId, Goal goal, long deadlineNanos) {
-        List<CausalContext> contexts = IntStream.range(0, Key.SHARDS)
+    private final class Request {
+        final long id;
+        final Goal goal;
+        final long timeoutNanos;
+        /** This node's contexts at the start. */
+        final List<CausalContext> contexts = IntStream.range(0, Key.SHARDS)
                 .mapToObj(shard -> keyspace.shard(shard).context())
                 .toList();
-        waiting.add(new Request(requestId, goal, deadlineNanos, contexts, new HashMap<>(), new HashMap<>()));
+
+        final SortedMap<NodeId, Source> sources = new TreeMap<>();
+        /** The number of shards that each peer has yet to send or confirm, if there are any. */
+        final SortedMap<NodeId, Integer> missingShards = new TreeMap<>();
+
+        long sinceNanos;
+
+        Request(long nowNanos, long id, Goal goal, Duration timeout) {
+            this.id = id;
+            this.goal = goal;
+            this.timeoutNanos = timeout.toNanos();
+            this.sinceNanos = nowNanos;
+        }
+    }
+
+    private final Keyspace keyspace;
+    private final Consumer<String> warnings;
+    private final List<Request> waiting = new ArrayList<>();
+
+    DataTransfers(Keyspace keyspace, Consumer<String> warnings) {
+        this.keyspace = keyspace;
+        this.warnings = warnings;
+    }
+
+    void add(long nowNanos, long requestId, Goal goal, Duration timeout) {
+        waiting.add(new Request(nowNanos, requestId, goal, timeout));
     }
 
     /** Asks the peers for their contexts of the shards that are still awaited, and returns the finished requests. */
-    List<WaitOutcome> tick(long nowNanos, List<Neighbor> peers) {
+    List<WaitOutcome> tick(long nowNanos, List<Neighbor> peers, Collection<NodeId> members) {
         List<WaitOutcome> outcomes = new ArrayList<>();
         waiting.removeIf(request -> {
-            List<Neighbor> asked = peers.stream()
-                    .filter(peer -> switch (request.goal()) {
-                        case RECEIVED -> !peer.isUnreachable;
-                        case HELD_BY_REMAINING -> !peer.isUnreachable && !peer.isLeaving;
-                        case HELD_BY_ALL -> true;
-                    })
-                    .toList();
-            int needed = Math.max(asked.size(), request.goal() == Goal.RECEIVED ? Math.min(1, peers.size()) : 0);
-            int reached = (int)
-                    asked.stream().filter(peer -> checkOrQuery(request, peer)).count();
-            return (reached >= needed || nowNanos - request.deadlineNanos() >= 0)
-                    && outcomes.add(new WaitOutcome(request.id(), reached, needed, false));
+            WaitOutcome outcome = check(request, peers);
+            if (outcome.reached() >= outcome.needed()) {
+                warnOfLostSources(request, members);
+            } else if (nowNanos - request.sinceNanos < request.timeoutNanos) {
+                return false;
+            }
+            return outcomes.add(outcome);
         });
         return outcomes;
     }
 
-    private boolean checkOrQuery(Request request, Neighbor peer) {
-        BitSet done = request.doneShards().computeIfAbsent(peer.node, first -> new BitSet());
-        for (int shard = done.nextClearBit(0); shard < Key.SHARDS; shard = done.nextClearBit(shard + 1)) {
-            CausalContext awaited = request.goal() == Goal.RECEIVED
-                    ? request.firstReports()
-                            .computeIfAbsent(peer.node, first -> new HashMap<>())
-                            .computeIfAbsent(shard, peer::reportedContext)
-                    : null;
-            if (awaited != null) {
-                done.set(shard, awaited.leq(keyspace.shard(shard).context()));
-            } else if (request.goal() != Goal.RECEIVED
-                    && request.contexts().get(shard).leq(peer.seenDots(shard))) {
-                done.set(shard);
-            } else {
-                peer.shardsToQuery.set(shard);
+    private WaitOutcome check(Request request, List<Neighbor> peers) {
+        request.missingShards.clear();
+        int asked = 0;
+        for (Neighbor peer : peers) {
+            if (isAsked(request, peer)) {
+                asked++;
+                int missing = request.goal.isIncoming() ? countUnreceived(request, peer) : countUnheld(request, peer);
+                if (missing > 0) {
+                    request.missingShards.put(peer.node, missing);
+                }
             }
         }
-        return done.cardinality() == Key.SHARDS;
+        int needed = Math.max(asked, request.goal.isIncoming() ? Math.min(1, peers.size()) : 0);
+        return new WaitOutcome(request.id, asked - request.missingShards.size(), needed, false);
+    }
+
+    private static boolean isAsked(Request request, Neighbor peer) {
+        return switch (request.goal) {
+            case RECEIVED, JOINED ->
+                !peer.isUnreachable
+                        || (request.sources.containsKey(peer.node)
+                                && !peer.reports.awaitedShards().isEmpty());
+            case HELD_BY_REMAINING -> !peer.isUnreachable && !peer.isLeaving;
+            case HELD_BY_ALL -> true;
+        };
+    }
+
+    private static int countUnreceived(Request request, Neighbor peer) {
+        Source source =
+                request.sources.computeIfAbsent(peer.node, first -> new Source(peer, peer.reports.startRound()));
+        int missing = peer.reports.countUnconfirmedShards(source.round);
+        if (missing > 0 && request.goal == Goal.JOINED && peer.lastDeliveryNanos - request.sinceNanos > 0) {
+            request.sinceNanos = peer.lastDeliveryNanos;
+        }
+        return missing;
+    }
+
+    private static int countUnheld(Request request, Neighbor peer) {
+        int missing = 0;
+        for (int shard = 0; shard < Key.SHARDS; shard++) {
+            if (!request.contexts.get(shard).leq(peer.queue.heldDots(shard))) {
+                peer.reports.shardsToQuery.set(shard);
+                missing++;
+            }
+        }
+        return missing;
+    }
+
+    private void warnOfLostSources(Request request, Collection<NodeId> members) {
+        request.sources.forEach((node, source) -> {
+            int shardCount = source.peer.reports.awaitedShards().size();
+            if (shardCount > 0 && !members.contains(node)) {
+                warnings.accept("The member [" + node + "] went before this node had received its replicated data of ["
+                        + shardCount
+                        + "] shards. What no other member has is lost, unless it is durable or handed over");
+            }
+        });
+    }
+
+    void reportWaits(SlowWaits waits) {
+        for (Request request : waiting) {
+            waits.add(
+                    request.id,
+                    request.goal.isIncoming()
+                            ? "the replicated data of other members (shards by member: " + request.missingShards + ")"
+                            : "other members to have its replicated data (shards by member: " + request.missingShards
+                                    + ")");
+        }
     }
 }

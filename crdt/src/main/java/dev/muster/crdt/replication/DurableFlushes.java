@@ -3,6 +3,7 @@ package dev.muster.crdt.replication;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,10 @@ final class DurableFlushes {
         } else {
             finished.add(new WaitOutcome(requestId, 0, 1, false));
         }
+    }
+
+    Optional<Long> oldestRequestId() {
+        return deadlinesNanos.keySet().stream().findFirst();
     }
 
     void expireOverdue(long nowNanos) {

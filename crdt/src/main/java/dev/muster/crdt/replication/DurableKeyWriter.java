@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The log can contain writes of departed replicas that no member has. Their counters must not be taken over, nor
- * resets discarded, before those writes are merged. A new writer therefore withholds its summaries until then, which
- * keeps the members from being in sync; see {@link #isRestoring}.
+ * resets discarded, before those writes are merged. A new writer's summaries therefore match nothing until then,
+ * which keeps the members from being in sync; see {@link #isRestoring}.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
@@ -46,7 +46,7 @@ final class DurableKeyWriter {
 
     private final NodeId self;
     private final Keyspace keyspace;
-    private final CrdtGarbageCollector garbageCollector;
+    private final MemberAgreement agreement;
     private final SortedMap<NodeId, Neighbor> neighbors;
     private final long retransmitNanos;
     private final DurableFlushes flushes;
@@ -66,7 +66,7 @@ final class DurableKeyWriter {
     private int consecutiveFailures;
     private long reopenAtNanos;
     /** Challenge IDs count down from here, so that they do not collide with the IDs of {@link ContextQueries}. */
-    private long lastChallengeId = -Key.SHARDS;
+    private long lastChallengeId = ContextQueries.MIN_QUERY_ID;
 
     private Map<Integer, CausalContext> contextsAtClose = Map.of();
 
@@ -112,12 +112,12 @@ final class DurableKeyWriter {
     DurableKeyWriter(
             NodeId self,
             Keyspace keyspace,
-            CrdtGarbageCollector garbageCollector,
+            MemberAgreement agreement,
             SortedMap<NodeId, Neighbor> neighbors,
             long retransmitNanos) {
         this.self = self;
         this.keyspace = keyspace;
-        this.garbageCollector = garbageCollector;
+        this.agreement = agreement;
         this.neighbors = neighbors;
         this.retransmitNanos = retransmitNanos;
         this.flushes = new DurableFlushes(retransmitNanos);
@@ -148,7 +148,8 @@ final class DurableKeyWriter {
     }
 
     /**
-     * Returns whether this node is the writer but has not merged the log yet. It must not send summaries then, because
+     * Returns whether this node is the writer but has not merged the log yet. No member may be in sync with it
+     * then, because
      * the log may have more writes of departed replicas.
      */
     boolean isRestoring() {
@@ -160,7 +161,7 @@ final class DurableKeyWriter {
      * changing, because a stopping node may see all other members disappear.
      */
     boolean blocksReplicaRetirement(long nowNanos) {
-        return isRestoring() || (isLogWriter() && !garbageCollector.isMembershipStable(nowNanos));
+        return isRestoring() || (isLogWriter() && !agreement.isMembershipStable(nowNanos));
     }
 
     /** Merges the log into the keyspace once that is safe, and returns the restored dots by shard. */
@@ -169,11 +170,12 @@ final class DurableKeyWriter {
         if (state instanceof Merging merging) {
             sendMembershipChallenges(nowNanos, merging, outgoing);
             if (merging.respondents.containsAll(neighbors.keySet())
-                    && garbageCollector.isMembershipStable(nowNanos)
-                    && garbageCollector.areAllInSync(neighbors.values())
-                    && merging.replayed.isAheadOnlyForDepartedReplicas(keyspace, garbageCollector.memberUids())) {
+                    && agreement.isMembershipStable(nowNanos)
+                    && agreement.areAllInSync(nowNanos)
+                    && merging.replayed.isAheadOnlyForDepartedReplicas(keyspace, agreement.memberUids())) {
                 state = new Writing(nowNanos, new LogCommitPlanner(keyspace, merging.replayed));
                 hasMerged = true;
+                neighbors.values().forEach(neighbor -> neighbor.scheduleSummaryNow(nowNanos));
                 return merging.replayed.mergeInto(keyspace, self.uid());
             }
         }
@@ -259,7 +261,7 @@ final class DurableKeyWriter {
         if (state instanceof Writing writing) {
             task = nextAppendTask(nowNanos, writing);
         } else if (state == Idle.CLOSED
-                && garbageCollector.isMembershipStable(nowNanos)
+                && agreement.isMembershipStable(nowNanos)
                 && (consecutiveFailures == 0 || nowNanos - reopenAtNanos >= 0)) {
             state = Idle.OPENING;
             task = new LogTask.Open();
@@ -304,8 +306,8 @@ final class DurableKeyWriter {
         for (Neighbor neighbor : neighbors.values()) {
             if (!durableMembers.contains(neighbor.node)) {
                 for (Map.Entry<Integer, CausalContext> part : commit.contexts().entrySet()) {
-                    if (!part.getValue().leq(neighbor.seenDots(part.getKey()))) {
-                        neighbor.shardsToQuery.set(part.getKey());
+                    if (!part.getValue().leq(neighbor.queue.heldDots(part.getKey()))) {
+                        neighbor.reports.shardsToQuery.set(part.getKey());
                         isSeenByAll = false;
                     }
                 }
@@ -337,6 +339,24 @@ final class DurableKeyWriter {
         state = Idle.CLOSED;
         reopenAtNanos = nowNanos
                 + Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS).delayNanos(++consecutiveFailures);
+    }
+
+    void reportWaits(SlowWaits waits) {
+        if (state instanceof Merging merging) {
+            List<NodeId> awaited = neighbors.values().stream()
+                    .filter(neighbor -> !merging.respondents.contains(neighbor.node)
+                            || !agreement.isInSync(neighbor)
+                            || !neighbor.reports.awaitedShards().isEmpty())
+                    .map(neighbor -> neighbor.node)
+                    .toList();
+            waits.add(this, "the members " + awaited + " before it can store the durable keys");
+        } else if (isRestoring()) {
+            waits.add(this, "the store to return the log of the durable keys");
+        }
+        if (!durableMembers.isEmpty()) {
+            flushes.oldestRequestId()
+                    .ifPresent(id -> waits.add(id, "the member [" + durableMembers.first() + "] to store its writes"));
+        }
     }
 
     /** Requests that everything currently in the keyspace is stored without the write-behind delay. */

@@ -30,10 +30,12 @@ final class HandOverMerger {
 
     private final long self;
     private final Keyspace keyspace;
+    private final MemberAgreement agreement;
     private final CrdtGarbageCollector garbageCollector;
     private final List<HandOverReport> reports = new ArrayList<>();
 
-    HandOverMerger(long self, Keyspace keyspace, CrdtGarbageCollector garbageCollector) {
+    HandOverMerger(long self, Keyspace keyspace, MemberAgreement agreement, CrdtGarbageCollector garbageCollector) {
+        this.agreement = agreement;
         this.self = self;
         this.keyspace = keyspace;
         this.garbageCollector = garbageCollector;
@@ -44,27 +46,30 @@ final class HandOverMerger {
         List<byte[]> chunks = new ArrayList<>();
         AWSet.in(keyspace.shard(POSTED.shard()), POSTED).forEach(chunks::add);
         // An unreadable one is from a later release, whose nodes merge it once one of them is first.
-        for (HandOver handOver : HandOver.fromChunks(chunks, problem -> {})) {
-            if (isReady(handOver)) {
-                if (!handOver.isMergedInto(keyspace)) {
-                    merge(nowNanos, handOver, onMerged);
-                }
-                for (byte[] chunk : handOver.toChunks()) {
-                    keyspace.write(
-                            POSTED.shard(), shard -> AWSet.in(shard, POSTED).removed(self, chunk));
-                }
-                onMerged.accept(POSTED.shard(), CausalContext.EMPTY);
+        List<HandOver> ready = HandOver.fromChunks(chunks, problem -> {}).stream()
+                .filter(this::isReady)
+                .toList();
+        for (HandOver handOver : ready) {
+            if (!handOver.isMergedInto(keyspace)) {
+                merge(nowNanos, handOver, onMerged);
             }
+            for (byte[] chunk : handOver.toChunks()) {
+                keyspace.write(POSTED.shard(), shard -> AWSet.in(shard, POSTED).removed(self, chunk));
+            }
+            onMerged.accept(POSTED.shard(), CausalContext.EMPTY);
         }
     }
 
-    /** If a member of an earlier release takes over counters, it must have done so, or the two could overlap. */
+    /** The takeovers of the member that was the first before this one must have arrived, or a total could count twice. */
     private boolean isReady(HandOver handOver) {
-        return !garbageCollector.memberUids().contains(handOver.replica())
-                && handOver.parts().values().stream()
-                        .flatMap(part -> part.counters().stream())
-                        .noneMatch(history -> garbageCollector.mayBeRetiredByOther(
-                                history.last().key(), handOver.replica()));
+        if (agreement.memberUids().contains(handOver.replica())) {
+            return false;
+        }
+        boolean isVerified = true;
+        for (int shard : handOver.parts().keySet()) {
+            isVerified &= agreement.verifyOrQuery(shard);
+        }
+        return isVerified;
     }
 
     private void merge(long nowNanos, HandOver handOver, BiConsumer<Integer, CausalContext> onMerged) {
@@ -82,7 +87,7 @@ final class HandOverMerger {
             for (Write write : part.delta().writes()) {
                 if (write.key().type().isCounter() && !before.contains(write.dot())) {
                     CausalContext observed =
-                            PNCounter.observedBy(write.content()).without(garbageCollector.memberUids());
+                            PNCounter.observedBy(write.content()).without(agreement.memberUids());
                     seen.add(observed);
                     if (PNCounter.in(shard, write.key()).findReplicasMissedBy(write.content()).stream()
                             .anyMatch(replica ->

@@ -10,21 +10,18 @@ import java.util.Collection;
  *
  * @param durablePrefixes the prefixes of the keys that the member has configured as durable
  * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
- * @param isCaretaker whether the member can merge hand-overs and expire keys
  */
-public record MemberCapabilities(
-        DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes, boolean isCaretaker) {
-    /** Members of the previous release relay changes only if all members have this cluster role. */
+public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes) {
+    /** Members of the previous release list this cluster role among those that every member must have. */
     public static final String RELAY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "relays-data";
 
+    /** Members of the previous release leave hand-overs and expiry to the first member that has this role. */
     public static final String CARETAKER_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "merges-hand-overs";
 
     /** The capabilities assumed for a member during the short time before its roles are known. */
-    static final MemberCapabilities PRESUMED =
-            new MemberCapabilities(DurableKeyPrefixes.NONE, ExpiringPrefixes.NONE, true);
+    static final MemberCapabilities PRESUMED = new MemberCapabilities(DurableKeyPrefixes.NONE, ExpiringPrefixes.NONE);
 
     public static MemberCapabilities fromRoles(Collection<String> roles) {
-        return new MemberCapabilities(
-                DurableKeyPrefixes.fromRoles(roles), ExpiringPrefixes.fromRoles(roles), roles.contains(CARETAKER_ROLE));
+        return new MemberCapabilities(DurableKeyPrefixes.fromRoles(roles), ExpiringPrefixes.fromRoles(roles));
     }
 }

@@ -2,7 +2,6 @@ package dev.muster.crdt.replication;
 
 import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.CausalContext;
-import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
@@ -28,14 +27,14 @@ final class QuorumRequests {
     private static final int MAX_FINISHED_READS = 256;
 
     private final Keyspace keyspace;
-    private final CrdtAntiEntropy antiEntropy;
+    private final ShardFetches fetches;
     private final long retransmitNanos;
     private final TreeMap<Long, Request> waiting = new TreeMap<>();
     private final Map<Long, Read> finishedReads = new LinkedHashMap<>();
 
-    QuorumRequests(Keyspace keyspace, CrdtAntiEntropy antiEntropy, long retransmitNanos) {
+    QuorumRequests(Keyspace keyspace, ShardFetches fetches, long retransmitNanos) {
         this.keyspace = keyspace;
-        this.antiEntropy = antiEntropy;
+        this.fetches = fetches;
         this.retransmitNanos = retransmitNanos;
     }
 
@@ -82,15 +81,15 @@ final class QuorumRequests {
          */
         void scheduleQueries(Neighbor neighbor) {
             for (int shard = 0; !neighbor.isPeer && shard < localWrites.size(); shard++) {
-                if (!localWrites.get(shard).leq(neighbor.seenDots(shard))) {
-                    neighbor.shardsToQuery.set(shard);
+                if (!localWrites.get(shard).leq(neighbor.queue.seenDots(shard))) {
+                    neighbor.reports.shardsToQuery.set(shard);
                 }
             }
         }
 
         @Override
         boolean isSatisfiedBy(Neighbor neighbor) {
-            return neighbor.holds(localWrites);
+            return neighbor.queue.holds(localWrites);
         }
     }
 
@@ -127,7 +126,10 @@ final class QuorumRequests {
         }
     }
 
-    private final class CatchUp extends Request {
+    private static final class CatchUp extends Request {
+        /** For each peer, the round from which its reports count. */
+        private final TreeMap<NodeId, Long> rounds = new TreeMap<>();
+
         CatchUp(long requestId, long deadlineNanos, Level level) {
             super(requestId, deadlineNanos, level);
         }
@@ -144,16 +146,12 @@ final class QuorumRequests {
             return hasAll ? new WaitOutcome(requestId, counted.needed(), counted.needed(), false) : counted;
         }
 
-        /** No query is needed, because neighbors report their contexts during anti-entropy. */
         @Override
         boolean isSatisfiedBy(Neighbor neighbor) {
-            for (int shard = 0; shard < Key.SHARDS; shard++) {
-                if (!neighbor.hasConfirmed(
-                        shard, CausalContext.EMPTY, keyspace.shard(shard).context())) {
-                    return false;
-                }
-            }
-            return true;
+            return neighbor.isPeer
+                    && neighbor.reports.countUnconfirmedShards(
+                                    rounds.computeIfAbsent(neighbor.node, first -> neighbor.reports.startRound()))
+                            == 0;
         }
     }
 
@@ -191,12 +189,23 @@ final class QuorumRequests {
             return;
         }
         read.replies.putIfAbsent(from.node, reply.context());
-        from.markSeen(read.shard, reply.context());
-        from.addPending(
-                read.shard, read.contextAtStart.subtract(reply.context()).subtract(from.inFlightDots(read.shard)));
+        from.onContextReported(nowNanos, read.shard, ContextReports.NO_ROUND, reply.context());
+        from.queue.addUnlessInFlight(read.shard, read.contextAtStart);
         if (!reply.context().leq(keyspace.shard(read.shard).context())) {
-            antiEntropy.fetchMissing(nowNanos, from, read.shard, 0, outgoing);
+            fetches.askUnlessDelivering(nowNanos, from, read.shard, outgoing);
         }
+    }
+
+    /** Reports the oldest request only, because the others usually wait for the same members. */
+    void reportWaits(Collection<Neighbor> neighbors, SlowWaits waits) {
+        waiting.values().stream().findFirst().ifPresent(request -> {
+            List<NodeId> awaited = neighbors.stream()
+                    .filter(neighbor -> !request.isSatisfiedBy(neighbor))
+                    .map(neighbor -> neighbor.node)
+                    .toList();
+            String what = request instanceof Flush ? " to acknowledge a flush" : " to send data for a read";
+            waits.add(request.requestId, "the members " + awaited + what + " at level " + request.level);
+        });
     }
 
     /** Removes the finished requests and returns their outcomes. */

@@ -8,6 +8,7 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -27,21 +28,23 @@ final class ReplicationCodec {
     /** The minimum encoded size of one shard's delta. */
     private static final int MIN_SHARD_DELTA_BYTES = 5;
 
-    private static final int MIN_BRANCH_BYTES = 9;
+    /** The previous release adds a depth and this many numbers to a mismatch: a path and the digests of its trie. */
+    private static final int MISMATCH_PADDING_LONGS = 17;
 
     private static final int DELTAS = 1;
     private static final int ACK = 2;
     private static final int SUMMARY = 3;
     private static final int SHARD_HASHES = 4;
     private static final int FETCH_MISSING = 5;
-    private static final int BRANCH_DIGESTS = 6;
-    private static final int EXPAND_BRANCHES = 7;
+    private static final int DIGEST_MISMATCH = 6;
     private static final int CHECK_DOTS = 8;
     private static final int CONTEXT_QUERY = 9;
     private static final int CONTEXT_REPLY = 10;
     private static final int RIGHTS_REQUEST = 11;
     private static final int PERSIST_REQUEST = 12;
     private static final int PERSIST_ACK = 13;
+    private static final int DIGEST_QUERY = 14;
+    private static final int DIGEST_REPLY = 15;
 
     private ReplicationCodec() {}
 
@@ -101,15 +104,17 @@ final class ReplicationCodec {
                     .writeVarint(fetch.salt())
                     .writeFixed64(fetch.hash());
             DeltaFormat.write(writer, senderUid, fetch.context());
-        } else if (message instanceof ReplicationMessage.BranchDigests branchDigests) {
-            writer.writeVarint(BRANCH_DIGESTS).writeVarint(branchDigests.shard());
-            writeBranch(writer, branchDigests.branch());
-            branchDigests.sums().forEach(writer::writeFixed64);
-        } else if (message instanceof ReplicationMessage.ExpandBranches expand) {
-            writer.writeVarint(EXPAND_BRANCHES)
-                    .writeVarint(expand.shard())
-                    .writeVarint(expand.branches().size());
-            expand.branches().forEach(branch -> writeBranch(writer, branch));
+        } else if (message instanceof ReplicationMessage.DigestQuery query) {
+            writer.writeVarint(DIGEST_QUERY).writeVarint(query.queryId()).writeVarint(query.shard());
+            DeltaFormat.write(writer, senderUid, query.context());
+            DeltaFormat.write(writer, senderUid, query.dots());
+        } else if (message instanceof ReplicationMessage.DigestReply reply) {
+            writer.writeVarint(DIGEST_REPLY).writeVarint(reply.queryId());
+            DeltaFormat.write(writer, senderUid, reply.dots());
+            writer.writeFixed64(reply.hash());
+        } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
+            writer.writeVarint(DIGEST_MISMATCH).writeVarint(mismatch.shard()).writeVarint(0);
+            Collections.nCopies(MISMATCH_PADDING_LONGS, 0L).forEach(writer::writeFixed64);
         } else if (message instanceof ReplicationMessage.CheckDots check) {
             writer.writeVarint(CHECK_DOTS).writeVarint(check.shard());
             DeltaFormat.write(writer, senderUid, check.dots());
@@ -144,10 +149,16 @@ final class ReplicationCodec {
             case SHARD_HASHES ->
                 new ReplicationMessage.ShardHashes(reader.readVarint(), readLongs(reader::readFixed64, Key.SHARDS));
             case FETCH_MISSING -> readFetchMissing(reader, senderUid);
-            case BRANCH_DIGESTS ->
-                new ReplicationMessage.BranchDigests(
-                        readShard(reader), readBranch(reader), readLongs(reader::readFixed64, DigestBranch.CHILDREN));
-            case EXPAND_BRANCHES -> readExpandBranches(reader);
+            case DIGEST_QUERY ->
+                new ReplicationMessage.DigestQuery(
+                        reader.readVarint(),
+                        readShard(reader),
+                        DeltaFormat.readContext(reader, senderUid),
+                        DeltaFormat.readContext(reader, senderUid));
+            case DIGEST_REPLY ->
+                new ReplicationMessage.DigestReply(
+                        reader.readVarint(), DeltaFormat.readContext(reader, senderUid), reader.readFixed64());
+            case DIGEST_MISMATCH -> readDigestMismatch(reader);
             case CHECK_DOTS ->
                 new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
             case CONTEXT_QUERY -> new ReplicationMessage.ContextQuery(reader.readVarint(), readShard(reader));
@@ -180,22 +191,11 @@ final class ReplicationCodec {
         return new ReplicationMessage.FetchMissing(shard, salt, hash, context);
     }
 
-    private static ReplicationMessage readExpandBranches(FrameReader reader) {
+    private static ReplicationMessage readDigestMismatch(FrameReader reader) {
         int shard = readShard(reader);
-        int count = reader.readCount(DigestBranch.CHILDREN, MIN_BRANCH_BYTES);
-        List<DigestBranch> branches = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            branches.add(readBranch(reader));
-        }
-        return new ReplicationMessage.ExpandBranches(shard, branches);
-    }
-
-    private static void writeBranch(FrameWriter writer, DigestBranch branch) {
-        writer.writeVarint(branch.depth()).writeFixed64(branch.path());
-    }
-
-    private static DigestBranch readBranch(FrameReader reader) {
-        return new DigestBranch((int) reader.readVarintAtMost(Long.SIZE), reader.readFixed64());
+        reader.readVarint();
+        readLongs(reader::readFixed64, MISMATCH_PADDING_LONGS);
+        return new ReplicationMessage.DigestMismatch(shard);
     }
 
     private static int readShard(FrameReader reader) {

@@ -14,11 +14,11 @@ import java.util.List;
  * <ol>
  *   <li>The initiator sends a {@link Summary}. If it matches the responder's state, the exchange ends.
  *   <li>Otherwise the responder sends its {@link ShardHashes}.
- *   <li>The initiator sends {@link FetchMissing} with its causal context for each shard that differs.
- *   <li>The responder sends deltas for the dots that the initiator lacks.
- *   <li>If the contexts are equal but the shards still differ, the responder sends one level of its digest trie as
- *       {@link BranchDigests}. The initiator descends with {@link ExpandBranches} until few writes remain, sends those
- *       in {@link CheckDots}, and receives the ones that were replaced as dead dots.
+ *   <li>The initiator sends a {@link ContextQuery} for each shard that differs.
+ *   <li>If the reply has dots that do not arrive by themselves, the initiator sends {@link FetchMissing} with its own
+ *       context, and the responder sends deltas for the dots that it lacks.
+ *   <li>Now and then, the initiator also sends a {@link DigestQuery}. If the reply shows a stale write, it sends
+ *       {@link DigestMismatch}, and each node sends the other its dead dots.
  * </ol>
  */
 public sealed interface ReplicationMessage {
@@ -49,11 +49,13 @@ public sealed interface ReplicationMessage {
      *
      * @param salt the salt of {@code hash}, which changes in each round
      * @param hash the hash of all the sender's shards
-     * @param departedHash a hash of the membership, of the dots that the sender has observed from departed replicas,
-     *     and of their writes that are still to be taken over
+     * @param departedHash see {@link MemberAgreement}
      * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */
-    record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {}
+    record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {
+        /** The salts of the previous release are lower, which shows that it does not answer a {@link DigestQuery}. */
+        static final int MIN_SALT = 1 << 14;
+    }
 
     /**
      * The reply to a summary that did not match, with the hash of each of the sender's shards.
@@ -84,39 +86,34 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * One level of the sender's digest trie, sent when two nodes have equal contexts for a shard but different live
-     * writes.
+     * Asks for a hash of the live writes that have one of the dots; see {@link DigestChecks}.
      *
-     * @param branch the position in the trie
-     * @param sums the digest of each child of the branch
+     * @param context the dots that the sender has observed
      */
-    record BranchDigests(int shard, DigestBranch branch, List<Long> sums) implements ReplicationMessage {
-        public BranchDigests {
+    record DigestQuery(long queryId, int shard, CausalContext context, CausalContext dots)
+            implements ReplicationMessage {
+        public DigestQuery {
             requireValidShard(shard);
-            requireHasChildren(branch);
-            sums = List.copyOf(sums);
-            if (sums.size() != DigestBranch.CHILDREN) {
-                throw new IllegalArgumentException(
-                        "sums must have " + DigestBranch.CHILDREN + " entries, had " + sums.size());
-            }
         }
     }
 
     /**
-     * Requests the child digests of branches in which the two nodes differ.
+     * The reply to {@link DigestQuery}.
      *
-     * @param branches at most {@link DigestBranch#CHILDREN} branches
+     * @param dots those of the query's dots that the hash covers
      */
-    record ExpandBranches(int shard, List<DigestBranch> branches) implements ReplicationMessage {
-        public ExpandBranches {
+    record DigestReply(long queryId, CausalContext dots, long hash) implements ReplicationMessage {}
+
+    /** Reports that one of the two nodes holds a write that is dead on the other. */
+    record DigestMismatch(int shard) implements ReplicationMessage {
+        public DigestMismatch {
             requireValidShard(shard);
-            branches = List.copyOf(branches);
-            branches.forEach(ReplicationMessage::requireHasChildren);
         }
     }
 
     /**
-     * Asks which of these writes, which are live on the sender, have been replaced on the receiver.
+     * Asks a member of the previous release for those of these writes, which are live on the sender, that it has
+     * replaced.
      *
      * @param dots the dots of the writes
      */
@@ -156,8 +153,7 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * Asks the log writer to reply once the sender's writes are in the store. It is exchanged only between members with
-     * durable keys, so earlier releases, which have none, never receive it.
+     * Asks the log writer to reply once the sender's writes are in the store.
      *
      * @param lastSequences the sequence number of the sender's last write to each shard, or 0 if there is none
      */
@@ -173,12 +169,6 @@ public sealed interface ReplicationMessage {
 
     /** The reply to {@link PersistRequest}, which confirms that the writes are stored. */
     record PersistAck(long requestId) implements ReplicationMessage {}
-
-    private static void requireHasChildren(DigestBranch branch) {
-        if (branch.isDeepest()) {
-            throw new IllegalArgumentException("branch must have children, was " + branch);
-        }
-    }
 
     private static void requireValidShard(int shard) {
         if (shard < 0 || shard >= Key.SHARDS) {

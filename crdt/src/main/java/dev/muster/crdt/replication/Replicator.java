@@ -4,9 +4,7 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
-import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
-import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.durable.LogCommit;
 import dev.muster.crdt.durable.LogTask;
 import dev.muster.crdt.durable.ReplayedLog;
@@ -14,14 +12,11 @@ import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -32,33 +27,27 @@ import java.util.stream.IntStream;
 /**
  * The state machine that keeps this node's shards convergent with those of the other members.
  *
- * <p>Each node sends its writes to its peers until they are acknowledged. Pending changes are tracked per peer as a set
- * of dots, and the data is read from the shard at send time, so a write that has been replaced in the meantime is never
- * sent.
+ * <p>Each node sends its writes to its peers until they are acknowledged; see {@link SendQueue}.
  *
  * <p>When not all members are peers (see {@link PeerOverlay}), a node also relays what it receives. It does not send a
  * delta back to its origin (BP in Enes et al. 2019), and does not relay what it already had (RR). A peer that missed
  * changes is repaired by {@link CrdtAntiEntropy}.
  *
+ * <p>Writes never pause, so every wait fixes its target when it begins, and only its own progress extends it (ADR 86).
+ *
  * <p>Not thread safe; {@link ReplicatorActor} drives it.
  */
 @Pure
 public final class Replicator {
-    /** A message exceeds this size by at most one write and its replacement, so it always fits in a frame. */
-    static final int TARGET_MESSAGE_BYTES = 128 << 10;
-
-    private static final int RUN_BYTES = 16;
-    private static final int WINDOW_BYTES = 1 << 20;
-    private static final int MAX_BACKOFF_DOUBLINGS = 3;
-
-    /** How long the counters of a departed replica stay as they are, in digest intervals. */
-    private static final int TAKEOVER_DELAY_INTERVALS = 600;
-
     private final NodeId self;
     private final Keyspace keyspace;
     private final long bufferBytes;
     private final long retransmitNanos;
-    private final Backoff retransmitBackoff;
+    private final ReplicationLimits limits;
+    private final MemberAgreement agreement;
+    private final ShardFetches fetches;
+    private final DigestChecks digests;
+    private final ReplacementCollector replacements;
     private final CrdtAntiEntropy antiEntropy;
     private final CrdtGarbageCollector garbageCollector;
     private final QuorumRequests quorumRequests;
@@ -69,9 +58,8 @@ public final class Replicator {
     private final HandOverMerger handOvers;
     private final KeyExpiry expiry;
     private final List<WaitOutcome> finishedTransfers = new ArrayList<>();
-
-    /** Whether this is the first of the members that can merge hand-overs and expire keys. */
-    private boolean isCaretaker;
+    private final List<String> warnings = new ArrayList<>();
+    private final SlowWaits slowWaits = new SlowWaits(warnings::add);
 
     /** From the start of a shutdown on, no write counts as acknowledged, because the others may be stopping too. */
     private boolean isStopping;
@@ -85,24 +73,30 @@ public final class Replicator {
 
     /** Creates a replicator without neighbors. It uses the node's uid as its replica ID. */
     public Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random) {
-        this(self, keyspace, settings, random, settings.digestInterval().multipliedBy(TAKEOVER_DELAY_INTERVALS));
+        this(self, keyspace, settings, random, ReplicationLimits.of(settings));
     }
 
-    Replicator(NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random, Duration takeoverDelay) {
+    Replicator(
+            NodeId self, Keyspace keyspace, CrdtSettings settings, RandomGenerator random, ReplicationLimits limits) {
+        Duration interval = settings.digestInterval();
         this.self = self;
         this.keyspace = keyspace;
+        this.limits = limits;
         this.bufferBytes = settings.bufferBytes();
         this.retransmitNanos = settings.retransmitAfter().toNanos();
-        this.retransmitBackoff = Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS);
-        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, settings, takeoverDelay);
-        this.transfers = new DataTransfers(keyspace);
-        this.handOvers = new HandOverMerger(self.uid(), keyspace, garbageCollector);
+        this.agreement = new MemberAgreement(self, keyspace, neighbors, interval.toNanos());
+        this.replacements = new ReplacementCollector(keyspace, limits, interval.toNanos());
+        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, agreement, interval, limits.takeoverDelay());
+        this.transfers = new DataTransfers(keyspace, warnings::add);
+        this.handOvers = new HandOverMerger(self.uid(), keyspace, agreement, garbageCollector);
         this.expiry = new KeyExpiry(self.uid(), keyspace);
         this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
-        this.antiEntropy = new CrdtAntiEntropy(keyspace, garbageCollector, settings, random);
-        this.quorumRequests = new QuorumRequests(keyspace, antiEntropy, retransmitNanos);
-        this.sessionCatchUps = new SessionCatchUps(keyspace, antiEntropy, garbageCollector, retransmitNanos);
-        this.durableWriter = new DurableKeyWriter(self, keyspace, garbageCollector, neighbors, retransmitNanos);
+        this.fetches = new ShardFetches(keyspace, neighbors, limits, retransmitNanos);
+        this.digests = new DigestChecks(keyspace, agreement, limits, retransmitNanos);
+        this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, fetches, digests, settings, random);
+        this.quorumRequests = new QuorumRequests(keyspace, fetches, retransmitNanos);
+        this.sessionCatchUps = new SessionCatchUps(keyspace, fetches, garbageCollector, retransmitNanos);
+        this.durableWriter = new DurableKeyWriter(self, keyspace, agreement, neighbors, retransmitNanos);
     }
 
     /** Sets the members with which to replicate. The map includes this node as long as it is a member. */
@@ -118,20 +112,20 @@ public final class Replicator {
         neighbors.keySet().retainAll(nodes);
         for (NodeId node : nodes) {
             if (!node.equals(self)) {
-                neighbors.computeIfAbsent(node, added -> new Neighbor(added, nowNanos));
+                neighbors.computeIfAbsent(
+                        node,
+                        added -> new Neighbor(
+                                added,
+                                nowNanos,
+                                new SendQueue(keyspace, limits, retransmitNanos),
+                                new ContextReports(keyspace)));
             }
         }
         Set<NodeId> peerIds = PeerOverlay.selectPeers(self, members);
         neighbors.values().forEach(neighbor -> neighbor.isPeer = peerIds.contains(neighbor.node));
         peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
-        garbageCollector.onMembersChanged(nowNanos, neighbors.navigableKeySet());
-        neighbors.values().forEach(neighbor -> neighbor.onMembersChanged(nowNanos));
+        garbageCollector.onMembersChanged(nowNanos, agreement.onMembersChanged(nowNanos));
         durableWriter.onMembersChanged(members);
-        isCaretaker = members.entrySet().stream()
-                .filter(member -> member.getValue().isCaretaker())
-                .findFirst()
-                .filter(first -> first.getKey().equals(self))
-                .isPresent();
         expiry.setPrefixes(members.values().stream()
                 .map(MemberCapabilities::expiringPrefixes)
                 .reduce(ExpiringPrefixes.NONE, ExpiringPrefixes::union));
@@ -164,7 +158,7 @@ public final class Replicator {
         long last = keyspace.shard(shardNumber).context().last(self.uid());
         if (last > lastAnnouncedSequences[shardNumber]) {
             CausalContext written = CausalContext.of(self.uid(), lastAnnouncedSequences[shardNumber] + 1, last);
-            peers.forEach(peer -> peer.addPending(shardNumber, written));
+            peers.forEach(peer -> peer.queue.addPending(shardNumber, written));
             garbageCollector.onLocalWrite(shardNumber, written);
             lastAnnouncedSequences[shardNumber] = last;
         }
@@ -174,34 +168,50 @@ public final class Replicator {
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
         durableWriter.tick(nowNanos, outgoing).forEach(this::onMerged);
-        if (!isStopping && lastMembers.containsKey(self) && garbageCollector.isMembershipStable(nowNanos)) {
+        if (!isStopping && lastMembers.containsKey(self) && agreement.isMembershipStable(nowNanos)) {
             maintainData(nowNanos);
         }
+        boolean isCollectionDue = garbageCollector.isDue(nowNanos);
         garbageCollector
                 .tick(nowNanos, neighbors.values(), durableWriter.blocksReplicaRetirement(nowNanos))
                 .forEach(this::onLocalWrite);
         for (Neighbor neighbor : neighbors.values()) {
-            if (neighbor.hasBatchesInFlight() && nowNanos - neighbor.retransmitAtNanos >= 0) {
-                neighbor.missedAcks++;
-                neighbor.requeueInFlight();
-            }
-            sendPendingDeltas(nowNanos, neighbor, outgoing);
-            if (!durableWriter.isRestoring()) {
-                antiEntropy.tick(nowNanos, neighbor, outgoing);
-            }
+            neighbor.queue.checkTimeout(nowNanos);
+            send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);
+            antiEntropy.tick(nowNanos, neighbor, durableWriter.isRestoring(), outgoing);
         }
+        if (isCollectionDue) {
+            replacements.collect(nowNanos, neighbors.values());
+        }
+        fetches.tick(nowNanos, outgoing);
+        digests.tick(nowNanos, neighbors.values(), outgoing);
         quorumRequests.tick(nowNanos, neighbors.values(), outgoing);
         rights.tick(nowNanos, neighbors.values(), outgoing);
         sessionCatchUps.tick(nowNanos, neighbors.values(), outgoing);
         durableWriter.exchangePersistMessages(nowNanos, outgoing);
-        finishedTransfers.addAll(transfers.tick(nowNanos, peers));
+        finishedTransfers.addAll(transfers.tick(nowNanos, peers, neighbors.keySet()));
+        slowWaits.tick(nowNanos, this::reportWaits);
         ContextQueries.sendDueQueries(nowNanos, retransmitNanos, neighbors.values(), outgoing);
         return outgoing;
     }
 
+    private void reportWaits(SlowWaits waits) {
+        transfers.reportWaits(waits);
+        quorumRequests.reportWaits(neighbors.values(), waits);
+        durableWriter.reportWaits(waits);
+        agreement.reportWaits(waits);
+    }
+
+    /** Returns the warnings about slow waits and lost data that have arisen since the previous call. */
+    public List<String> drainWarnings() {
+        List<String> drained = List.copyOf(warnings);
+        warnings.clear();
+        return drained;
+    }
+
     /** Queues dots that came from the log or a hand-over, and any local writes that merging them took. */
     private void onMerged(int shardNumber, CausalContext dots) {
-        peers.forEach(peer -> peer.addPending(shardNumber, dots));
+        peers.forEach(peer -> peer.queue.addPending(shardNumber, dots));
         onLocalWrite(shardNumber);
     }
 
@@ -214,16 +224,16 @@ public final class Replicator {
                 keyspace.acknowledge(shard, dots -> selectAcknowledged(shard, dots));
             }
         }
-        if (!isCaretaker || durableWriter.isRestoring()) {
+        if (!agreement.isFirstMember() || durableWriter.isRestoring()) {
             return;
         }
-        if (isDue && garbageCollector.areAllInSync(neighbors.values())) {
+        if (isDue && agreement.areAllInSync(nowNanos)) {
             handOvers.mergePosted(nowNanos, this::onMerged);
         }
         // A key only looks unchanged to a node that does not hear from its writer.
         if (areAllReachable
                 && garbageCollector.settledReplicas() != null
-                && peers.stream().allMatch(peer -> peer.missedAcks == 0 || !peer.hasBatchesInFlight())) {
+                && peers.stream().noneMatch(peer -> peer.queue.isStalled())) {
             expiry.tick(nowNanos).forEach(this::onLocalWrite);
         }
     }
@@ -232,14 +242,14 @@ public final class Replicator {
     private CausalContext selectAcknowledged(int shard, CausalContext dots) {
         CausalContext held = durableWriter.withoutUnstored(shard, dots);
         for (Neighbor peer : peers) {
-            held = held.intersect(peer.seenDots(shard));
+            held = held.intersect(peer.queue.heldDots(shard));
         }
-        return peers.size() < neighbors.size() ? garbageCollector.retainedLongEnough(shard, held) : held;
+        return peers.size() < neighbors.size() ? replacements.retainedLongEnough(shard, held) : held;
     }
 
     /** Starts waiting until data has moved. {@link #drainOutcomes} returns the outcome. */
     public void requestTransfer(long nowNanos, long requestId, DataTransfers.Goal goal, Duration timeout) {
-        transfers.add(requestId, goal, nowNanos + timeout.toNanos());
+        transfers.add(nowNanos, requestId, goal, timeout);
     }
 
     /** Returns the outcomes of the hand-overs that were merged since the previous call. */
@@ -251,8 +261,8 @@ public final class Replicator {
     public boolean areOwnWritesDelivered() {
         List<CausalContext> written = ownWrites();
         return neighbors.values().stream()
-                .allMatch(neighbor ->
-                        neighbor.isLeaving || (neighbor.isPeer ? neighbor.holds(written) : !neighbor.isUnreachable));
+                .allMatch(neighbor -> neighbor.isLeaving
+                        || (neighbor.isPeer ? neighbor.queue.holds(written) : !neighbor.isUnreachable));
     }
 
     /** Returns whether this node is the log writer and has stored all of its own writes. */
@@ -364,7 +374,9 @@ public final class Replicator {
         releaseRights();
         durableWriter.beginFinalCommit();
         List<AddressedMessage> outgoing = new ArrayList<>();
-        neighbors.values().forEach(neighbor -> sendPendingDeltas(nowNanos, neighbor, bufferBytes, outgoing));
+        neighbors
+                .values()
+                .forEach(neighbor -> send(neighbor, neighbor.queue.takeBatches(nowNanos, bufferBytes), outgoing));
         return outgoing;
     }
 
@@ -374,8 +386,7 @@ public final class Replicator {
      */
     public boolean isFullyDrained() {
         return durableWriter.isFinalCommitStored()
-                && neighbors.values().stream()
-                        .allMatch(neighbor -> neighbor.pendingByShard.isEmpty() && !neighbor.hasBatchesInFlight());
+                && neighbors.values().stream().allMatch(neighbor -> neighbor.queue.isEmpty());
     }
 
     /** Handles a message from another node. Messages from nodes that are not yet, or no longer, members are ignored. */
@@ -388,15 +399,18 @@ public final class Replicator {
         if (message instanceof ReplicationMessage.Deltas deltas) {
             onDeltas(nowNanos, neighbor, deltas, outgoing);
         } else if (message instanceof ReplicationMessage.Ack ack) {
-            onAck(nowNanos, neighbor, ack);
+            if (neighbor.queue.onAck(nowNanos, ack.batchId())) {
+                neighbor.nextSummaryNanos = nowNanos;
+            }
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
             rights.onRightsRequest(from, rightsRequest);
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
-            CausalContext context = antiEntropy.truncatedContext(query.shard());
+            // If it has to be cut, it still covers all writes of this node, which have no gaps.
+            CausalContext context = keyspace.shard(query.shard()).context().tail(limits.contextRuns());
             outgoing.add(new AddressedMessage(from, new ReplicationMessage.ContextReply(query.queryId(), context)));
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
             quorumRequests.onContextReply(nowNanos, neighbor, reply, outgoing);
-            ContextQueries.onContextReply(neighbor, reply);
+            ContextQueries.onContextReply(nowNanos, neighbor, reply);
             durableWriter.onContextReply(from, reply);
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
             durableWriter.onPersistRequest(from, persistRequest);
@@ -405,14 +419,34 @@ public final class Replicator {
             durableWriter.pendingFlushes().onPersisted(persistAck.requestId());
             durableWriter.exchangePersistMessages(nowNanos, outgoing);
         } else {
-            antiEntropy.receive(nowNanos, neighbor, message, outgoing);
+            onRepairMessage(nowNanos, neighbor, message, outgoing);
         }
-        sendPendingDeltas(nowNanos, neighbor, outgoing);
+        send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);
         return outgoing;
     }
 
+    /** Ignores {@link ReplicationMessage.CheckDots}, which only members of the previous release are sent. */
+    private void onRepairMessage(
+            long nowNanos, Neighbor from, ReplicationMessage message, List<AddressedMessage> outgoing) {
+        if (message instanceof ReplicationMessage.Summary summary) {
+            antiEntropy.onSummary(nowNanos, from, summary, durableWriter.isRestoring(), outgoing);
+        } else if (message instanceof ReplicationMessage.ShardHashes hashes) {
+            antiEntropy.onShardHashes(nowNanos, from, hashes, outgoing);
+        } else if (message instanceof ReplicationMessage.FetchMissing fetch) {
+            fetches.onFetchMissing(nowNanos, from, fetch);
+        } else if (message instanceof ReplicationMessage.DigestQuery query) {
+            digests.onQuery(from, query, outgoing);
+        } else if (message instanceof ReplicationMessage.DigestReply reply) {
+            digests.onReply(from, reply, outgoing);
+        } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
+            digests.onMismatch(from, mismatch, outgoing);
+        }
+    }
+
     public long unacknowledgedBytes() {
-        return neighbors.values().stream().mapToLong(Neighbor::inFlightBytes).sum();
+        return neighbors.values().stream()
+                .mapToLong(neighbor -> neighbor.queue.inFlightBytes())
+                .sum();
     }
 
     private void onDeltas(
@@ -420,102 +454,18 @@ public final class Replicator {
         for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
             CausalContext before = keyspace.shard(shardDelta.shard()).context();
             CausalContext dots = shardDelta.delta().context();
+            fetches.onDelta(nowNanos, from, shardDelta.shard(), shardDelta.delta());
             keyspace.join(shardDelta.shard(), shardDelta.delta());
-            from.markSeen(shardDelta.shard(), dots);
+            from.queue.markSeen(shardDelta.shard(), dots);
             if (peers.size() < neighbors.size()) {
                 CausalContext newDots = dots.subtract(before);
-                peers.forEach(peer -> peer.addPending(shardDelta.shard(), newDots));
+                peers.forEach(peer -> peer.queue.addPending(shardDelta.shard(), newDots));
             }
-            antiEntropy.onDeltaReceived(nowNanos, from, shardDelta.shard());
         }
         outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.Ack(deltas.batchId())));
     }
 
-    private void onAck(long nowNanos, Neighbor from, ReplicationMessage.Ack ack) {
-        boolean isOldest = from.isOldestInFlight(ack.batchId());
-        if (from.acknowledge(ack.batchId())) {
-            if (from.missedAcks > 0) {
-                from.nextSummaryNanos = nowNanos;
-            }
-            from.missedAcks = 0;
-            if (isOldest) {
-                from.retransmitAtNanos = nowNanos + retransmitNanos;
-            }
-        }
-    }
-
-    private void sendPendingDeltas(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
-        sendPendingDeltas(nowNanos, to, to.missedAcks == 0 ? WINDOW_BYTES : 1, outgoing);
-    }
-
-    private void sendPendingDeltas(long nowNanos, Neighbor to, long windowBytes, List<AddressedMessage> outgoing) {
-        while (!to.pendingByShard.isEmpty() && to.inFlightBytes() < windowBytes) {
-            if (!to.hasBatchesInFlight()) {
-                to.retransmitAtNanos = nowNanos + retransmitBackoff.delayNanos(to.missedAcks + 1);
-            }
-            List<ReplicationMessage.ShardDelta> parts = nextBatch(to);
-            if (parts.isEmpty()) {
-                return;
-            }
-            outgoing.add(new AddressedMessage(
-                    to.node, new ReplicationMessage.Deltas(to.trackInFlight(takePendingAsBatch(to, parts)), parts)));
-        }
-    }
-
-    /** Continues after the last shard of the previous batch, so that busy shards cannot starve the later ones. */
-    private List<ReplicationMessage.ShardDelta> nextBatch(Neighbor to) {
-        List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
-        long remainingBytes = TARGET_MESSAGE_BYTES;
-        for (int shard : to.pendingShardsInTurn()) {
-            if (remainingBytes <= 0) {
-                break;
-            }
-            CausalContext pending = to.pendingByShard.getOrDefault(shard, CausalContext.EMPTY);
-            Delta delta = deltaForPendingDots(to, shard, pending, (int) remainingBytes);
-            if (!delta.isEmpty()) {
-                parts.add(new ReplicationMessage.ShardDelta(shard, delta));
-                remainingBytes -= delta.sizeBytes();
-                to.lastSentShard = shard;
-            }
-        }
-        parts.sort(Comparator.comparingInt(ReplicationMessage.ShardDelta::shard));
-        return parts;
-    }
-
-    /**
-     * Builds the next delta for a neighbor. Dots whose replacement record was discarded are sent last, as dead dots,
-     * together with all live writes that are not acknowledged yet. Otherwise the neighbor could drop a write before it
-     * has the one that replaced it.
-     */
-    private Delta deltaForPendingDots(Neighbor to, int shardNumber, CausalContext pending, int maxBytes) {
-        Shard shard = keyspace.shard(shardNumber);
-        Delta delta = shard.delta(pending, maxBytes);
-        // A delta of less than half the limit has not been cut short.
-        int completeBelowBytes = maxBytes / 2;
-        if (delta.sizeBytes() >= completeBelowBytes || pending.leq(delta.context())) {
-            return delta;
-        }
-        Delta live = shard.delta(pending.union(to.inFlightDots(shardNumber)), maxBytes);
-        return live.sizeBytes() >= completeBelowBytes
-                ? delta
-                : new Delta(
-                        live.writes(),
-                        live.replacements(),
-                        pending.subtract(live.context()).head(Math.max(1, completeBelowBytes / RUN_BYTES)));
-    }
-
-    private static Neighbor.InFlightBatch takePendingAsBatch(Neighbor to, List<ReplicationMessage.ShardDelta> parts) {
-        Map<Integer, CausalContext> dots = new TreeMap<>();
-        Map<Integer, CausalContext> contexts = new TreeMap<>();
-        long bytes = 0;
-        for (ReplicationMessage.ShardDelta shardDelta : parts) {
-            CausalContext context = shardDelta.delta().context();
-            CausalContext pending = to.pendingByShard.getOrDefault(shardDelta.shard(), CausalContext.EMPTY);
-            dots.put(shardDelta.shard(), pending.intersect(context));
-            contexts.put(shardDelta.shard(), context);
-            to.removePending(shardDelta.shard(), context);
-            bytes += shardDelta.delta().sizeBytes();
-        }
-        return new Neighbor.InFlightBatch(dots, contexts, bytes);
+    private static void send(Neighbor to, List<ReplicationMessage.Deltas> batches, List<AddressedMessage> outgoing) {
+        batches.forEach(batch -> outgoing.add(new AddressedMessage(to.node, batch)));
     }
 }

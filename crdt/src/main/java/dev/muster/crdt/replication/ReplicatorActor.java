@@ -407,6 +407,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     private Behavior<Command> processReplicatorResults() {
         replicator.drainHandOverReports().forEach(this::logHandOver);
+        replicator
+                .drainWarnings()
+                .forEach(warning -> OneLineLogger.of(getContext()).warn("{}", warning));
         ActorRef<Command> actor = getContext().getSelf();
         replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor::tell));
         replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);

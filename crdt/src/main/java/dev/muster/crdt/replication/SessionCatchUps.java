@@ -27,7 +27,7 @@ final class SessionCatchUps {
     private static final int MAX_BACKOFF_DOUBLINGS = 3;
 
     private final Keyspace keyspace;
-    private final CrdtAntiEntropy antiEntropy;
+    private final ShardFetches fetches;
     private final CrdtGarbageCollector garbageCollector;
     private final Backoff retryBackoff;
     private List<WaitingSession> waiting = new ArrayList<>();
@@ -56,12 +56,9 @@ final class SessionCatchUps {
     private record FetchAttempt(int attempt, long retryAtNanos) {}
 
     SessionCatchUps(
-            Keyspace keyspace,
-            CrdtAntiEntropy antiEntropy,
-            CrdtGarbageCollector garbageCollector,
-            long retransmitNanos) {
+            Keyspace keyspace, ShardFetches fetches, CrdtGarbageCollector garbageCollector, long retransmitNanos) {
         this.keyspace = keyspace;
-        this.antiEntropy = antiEntropy;
+        this.fetches = fetches;
         this.garbageCollector = garbageCollector;
         this.retryBackoff = Backoff.doubling(retransmitNanos / 2, MAX_BACKOFF_DOUBLINGS);
     }
@@ -142,6 +139,6 @@ final class SessionCatchUps {
         List<Neighbor> order = new ArrayList<>(neighbors);
         order.sort((left, right) ->
                 Boolean.compare(writers.contains(right.node.uid()), writers.contains(left.node.uid())));
-        antiEntropy.fetchMissing(nowNanos, order.get(attempt % order.size()), shard, 0, outgoing);
+        fetches.askUnlessDelivering(nowNanos, order.get(attempt % order.size()), shard, outgoing);
     }
 }

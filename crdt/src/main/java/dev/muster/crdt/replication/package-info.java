@@ -1,7 +1,7 @@
 /**
  * The replication protocol, implemented as a state machine without I/O. Deltas are resent until acknowledged. Missed
- * writes are found by comparing causal contexts, and missed removals whose records were discarded are found by
- * comparing digests.
+ * writes are found by comparing causal contexts. A removal whose record was discarded is sent as a <em>sweep</em> of
+ * all dead dots, and digests find the rare writes that stay live although they were replaced.
  *
  * <p>A <em>neighbor</em> is any other member, and a <em>peer</em> is a neighbor to which this node sends changes
  * directly. Two members are <em>in sync</em> when they agree on the membership and have observed the same writes of

@@ -26,6 +26,7 @@ import dev.muster.crdt.replication.ReplicatorActor;
 import dev.muster.crdt.replication.WaitOutcome;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -39,12 +40,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Runs the production replicator in the virtual time of a test kit, in place of {@link ReplicatorActor}. It ticks
  * quickly only while there is work. Not thread safe, except for the handles.
  */
 public final class SimulatedReplica implements HandleContext.Replication, LogTask.Handler {
+    private static final Logger LOG = OneLineLogger.of(SimulatedReplica.class);
     private static final CrdtSettings SETTINGS = CrdtSettings.lan();
     private static final Duration RESTING_INTERVAL = Duration.ofMillis(500);
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
@@ -314,6 +317,7 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
     }
 
     private void processResults() {
+        replicator.drainWarnings().forEach(warning -> LOG.warn("{}", warning));
         replicator.drainTakeResults(host.nanoTime()).forEach(result -> promises.onTakeFinished(result, this::undo));
         for (WaitOutcome outcome : replicator.drainOutcomes(host.nanoTime())) {
             if (outcome.requestId() == STORED_ID) {

@@ -65,10 +65,8 @@ final class HandOverSchedule {
     private final Random random;
     private final SimulatedCluster cluster;
     private final boolean isTakeoverPrompt;
-    private final boolean hasOldNodes;
     private final OperationLog log = new OperationLog(NAME, replica -> false);
     private final List<SimulatedCluster.Node> everyNode = new ArrayList<>();
-    private final Set<SimulatedCluster.Node> oldNodes = new HashSet<>();
     private final List<List<byte[]>> handOvers = new ArrayList<>();
     private final List<Integer> addresses =
             new ArrayList<>(IntStream.range(0, 20).boxed().toList());
@@ -83,8 +81,7 @@ final class HandOverSchedule {
         this.seed = seed;
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.cluster = new SimulatedCluster(seed, SETTINGS, 0);
-        this.hasOldNodes = random.nextInt(4) == 0;
-        this.isTakeoverPrompt = hasOldNodes || random.nextBoolean();
+        this.isTakeoverPrompt = random.nextBoolean();
         Collections.shuffle(addresses, random);
         cluster.faults(LinkFaults.quiet()
                 .withLoss(random.nextDouble() * 0.1)
@@ -108,7 +105,6 @@ final class HandOverSchedule {
         }
         postSome(2);
         write(cluster.all(), 4);
-        endUpgrade();
         for (List<byte[]> chunks : handOvers) {
             HandOver handOver = post(chunks);
             runUntil("merged", () -> handOver.isMergedInto(cluster.all().get(0).store));
@@ -124,34 +120,17 @@ final class HandOverSchedule {
         check();
     }
 
-    /** A node of the previous release hands nothing over, and takes over counters at once. */
     private void start() {
-        boolean isOld = hasOldNodes && oldNodes.isEmpty();
         List<String> roles = new ArrayList<>(Crdts.roles(List.of()));
         roles.addAll(Crdts.expiryRoles(Map.of("temp/", TIME_TO_LIVE)));
-        cluster.capabilities = MemberCapabilities.fromRoles(isOld ? List.of() : roles);
-        cluster.takeoverDelay = isTakeoverPrompt ? Duration.ZERO : Duration.ofMinutes(10);
-        SimulatedCluster.Node node = cluster.start(addresses.remove(0));
-        everyNode.add(node);
-        if (isOld) {
-            oldNodes.add(node);
-        }
-    }
-
-    /** A hand-over with frozen rights waits for this. All others have had time to be merged beside the old node. */
-    private void endUpgrade() {
-        for (SimulatedCluster.Node old : oldNodes) {
-            handOvers.forEach(this::post);
-            cluster.runFor(5 * SECOND);
-            settle();
-            cluster.crash(old.id.port() - 1000);
-        }
+        cluster.capabilities = MemberCapabilities.fromRoles(roles);
+        cluster.limits = cluster.limits.withTakeoverDelay(isTakeoverPrompt ? Duration.ZERO : Duration.ofMinutes(10));
+        everyNode.add(cluster.start(addresses.remove(0)));
     }
 
     private void downMinority() {
         List<SimulatedCluster.Node> all = cluster.all();
         List<SimulatedCluster.Node> minority = new ArrayList<>(all);
-        minority.removeAll(oldNodes);
         Collections.shuffle(minority, random);
         minority.subList(1 + random.nextInt(all.size() / 2), minority.size()).clear();
         List<SimulatedCluster.Node> majority = new ArrayList<>(all);

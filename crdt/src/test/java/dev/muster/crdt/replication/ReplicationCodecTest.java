@@ -10,6 +10,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,8 +30,6 @@ class ReplicationCodecTest {
     private static final long WRITER = 0;
 
     private static final Shard SHARD = shard(60);
-    /** The offset of the depth, which follows the version, two node ids, the message kind and the shard. */
-    private static final int DEPTH_AT = 1 + 2 * Long.BYTES + 2;
 
     static Stream<ReplicationMessage> messages() {
         CausalContext dots = SHARD.context();
@@ -45,9 +44,9 @@ class ReplicationCodecTest {
                 new ReplicationMessage.Summary(9, -1, -5, true),
                 new ReplicationMessage.ShardHashes(9, Collections.nCopies(Key.SHARDS, 42L)),
                 new ReplicationMessage.FetchMissing(3, 9, -4, dots),
-                new ReplicationMessage.BranchDigests(
-                        3, new DigestBranch(2, 0x45L << 56), Collections.nCopies(DigestBranch.CHILDREN, -1L)),
-                new ReplicationMessage.ExpandBranches(3, List.of(DigestBranch.ROOT, new DigestBranch(1, 0xFL << 60))),
+                new ReplicationMessage.DigestQuery(7, 3, dots, dots.head(2)),
+                new ReplicationMessage.DigestReply(7, dots, -4),
+                new ReplicationMessage.DigestMismatch(3),
                 new ReplicationMessage.CheckDots(3, dots),
                 new ReplicationMessage.ContextQuery(7, 3),
                 new ReplicationMessage.ContextReply(7, dots),
@@ -136,16 +135,13 @@ class ReplicationCodecTest {
     }
 
     @Test
-    void digests_of_a_branch_without_children_are_rejected() {
-        ReplicationMessage root = new ReplicationMessage.BranchDigests(
-                3, DigestBranch.ROOT, Collections.nCopies(DigestBranch.CHILDREN, 0L));
-        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, root));
-        assertThat(frame[DEPTH_AT]).isZero();
-        frame[DEPTH_AT] = 15;
+    void the_digests_of_the_previous_release_are_read_as_a_mismatch() {
+        FrameWriter frame = new FrameWriter(2).writeFixed64(A).writeFixed64(B).writeVarint(6);
+        frame.writeVarint(3).writeVarint(2).writeFixed64(0x45L << 56);
+        Collections.nCopies(16, -1L).forEach(frame::writeFixed64);
 
-        assertThatThrownBy(() -> ReplicationCodec.decode(frame))
-                .isInstanceOf(MalformedFrameException.class)
-                .hasMessageContaining("branch must have children");
+        assertThat(ReplicationCodec.decode(frame.toBytes()).message())
+                .isEqualTo(new ReplicationMessage.DigestMismatch(3));
     }
 
     @Test

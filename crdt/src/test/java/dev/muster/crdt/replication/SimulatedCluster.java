@@ -52,8 +52,8 @@ public final class SimulatedCluster {
     /** The capabilities of nodes that start from now on. */
     MemberCapabilities capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of()));
 
-    /** How long nodes that start from now on leave the counters of departed replicas alone. */
-    Duration takeoverDelay = Duration.ZERO;
+    /** The limits of nodes that start from now on. By default, they take over the counters of departed replicas at once. */
+    ReplicationLimits limits;
 
     final SimulatedLog log;
     private final Map<Long, NodeId> ids = new HashMap<>();
@@ -63,8 +63,9 @@ public final class SimulatedCluster {
     long sentFrames;
 
     public SimulatedCluster(long seed, CrdtSettings settings, int count) {
-        this.network = new VirtualNetwork<>(seed);
+        this.network = new VirtualNetwork<>(seed, frame -> frame.length);
         this.settings = settings;
+        this.limits = ReplicationLimits.of(settings).withTakeoverDelay(Duration.ZERO);
         this.log = new SimulatedLog(network, new Random(seed));
         for (int number = 0; number < count; number++) {
             start(number);
@@ -182,6 +183,9 @@ public final class SimulatedCluster {
         final PresenceTopics topics;
         public final Replicator replicator;
         long ownSentBytes;
+        /** The sender of the message that is being received. */
+        NodeId sender;
+
         private KnownMembers known = KnownMembers.EMPTY;
 
         Node(NodeId id) {
@@ -192,7 +196,7 @@ public final class SimulatedCluster {
                     new CrdtStore(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
             this.topics = new PresenceTopics(
                     id, store, Handles.handleContext(Runnable::run), settings.hideAfter(), network::nowNanos);
-            this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()), takeoverDelay);
+            this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()), limits);
         }
 
         void hears(MembershipEvent event) {
@@ -220,11 +224,9 @@ public final class SimulatedCluster {
         private void receive(String from, byte[] frame) {
             Envelope envelope = ReplicationCodec.decode(frame);
             if (envelope.to() == id.uid()) {
+                sender = ids.get(envelope.from());
                 replicator
-                        .receive(
-                                network.nowNanos(),
-                                ids.get(envelope.from()),
-                                receiving.tampered(this, envelope.message()))
+                        .receive(network.nowNanos(), sender, receiving.tampered(this, envelope.message()))
                         .forEach(this::send);
             }
         }

@@ -2,6 +2,7 @@ package dev.muster.runtime.startup;
 
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
+import dev.muster.crdt.LevelNotReached;
 import dev.muster.crdt.handover.HandOverDirectory;
 import dev.muster.crdt.handover.HandOverPlaces;
 import dev.muster.crdt.handover.HandOverSetup;
@@ -68,6 +69,7 @@ import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -102,10 +104,11 @@ public final class NodeStartup {
     private static final Duration LEASE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(500);
 
-    /**
-     * After this time the node hosts entities anyway, because the members with the missing data may never answer.
-     */
-    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
+    /** The start fails if the replicated data makes no progress for this long, or for a longer join timeout. */
+    private static final Duration MIN_STALL_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final String STOPPED_DURING_STARTUP =
+            "this node stopped during startup, possibly because the cluster removed it; start it again";
 
     private final StartupPlan plan;
 
@@ -435,7 +438,7 @@ public final class NodeStartup {
         } finally {
             subscription.close();
         }
-        CompletionStage<Void> received = components.services().crdts().received(CATCH_UP_TIMEOUT);
+        CompletionStage<Void> received = components.services().crdts().receivedUnlessStalled(stallTimeout());
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager
                 .readContract()
@@ -454,21 +457,31 @@ public final class NodeStartup {
             throw new StartFailure("this release cannot serve beside the previous one, and could not confirm that it is"
                     + " the only release in the cluster; stop the members of other releases, and start it again");
         }
-        awaitDurableKeys();
+        // The transfer comes first, because it may take longer than the durable keys are given.
         awaitReplicatedData(received);
+        awaitDurableKeys();
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()
                 || lostWrites.reason().isPresent()) {
-            throw new StartFailure(
-                    "this node stopped during startup, possibly because the cluster removed it; " + "start it again");
+            throw new StartFailure(STOPPED_DURING_STARTUP);
         }
         mayHost.complete(null);
+    }
+
+    private Duration stallTimeout() {
+        return Collections.max(
+                List.of(MIN_STALL_TIMEOUT, plan.settings().network().joinTimeout()));
     }
 
     private void awaitReplicatedData(CompletionStage<Void> received) {
         try {
             lostWrites.guard(received).get();
         } catch (ExecutionException e) {
-            LOG.warn("This node has not received all replicated data from the other members, and continues without it");
+            throw new StartFailure(
+                    e.getCause() instanceof LevelNotReached
+                            ? "this node lacks replicated data of the other members, and has received none for "
+                                    + stallTimeout().toSeconds() + " s; its log names the members that it waited for"
+                            : STOPPED_DURING_STARTUP,
+                    e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartFailure("the start was interrupted while the node waited for replicated data", e);

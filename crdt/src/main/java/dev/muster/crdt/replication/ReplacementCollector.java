@@ -1,0 +1,117 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Discards the replacement records that all peers have received.
+ *
+ * <p>If too many records of removals remain, it discards those too, and a peer that lacks them gets a
+ * {@linkplain ShardTransfer sweep} instead. The record of a live write always stays until the peers have it, because it
+ * shows that the write must arrive before a sweep. There is at most one such record for each live write.
+ *
+ * <p>Not thread safe; only the replicator uses it.
+ */
+final class ReplacementCollector {
+    /**
+     * The minimum number of digest intervals for which a replacement is kept for members that are not peers, since they
+     * send no acknowledgments.
+     */
+    private static final int RETENTION_INTERVALS = 10;
+
+    private final Keyspace keyspace;
+    private final long retentionNanos;
+    private final int maxRemovalRecords;
+    /** For each shard, how many records of live writes remained when its removals were last discarded. */
+    private final int[] liveRecordCounts = new int[Key.SHARDS];
+
+    /**
+     * The shards' contexts at the start of the current retention period. The next field holds those of the previous
+     * period.
+     */
+    private List<CausalContext> recentContexts = Collections.nCopies(Key.SHARDS, CausalContext.EMPTY);
+
+    private List<CausalContext> expiredContexts = recentContexts;
+    private long recentSinceNanos;
+    private boolean hasRun;
+
+    ReplacementCollector(Keyspace keyspace, ReplicationLimits limits, long digestIntervalNanos) {
+        this.keyspace = keyspace;
+        this.retentionNanos = RETENTION_INTERVALS * digestIntervalNanos;
+        this.maxRemovalRecords = limits.removalRecords();
+    }
+
+    /** Returns those of the dots that this node has had for at least a retention period. */
+    CausalContext retainedLongEnough(int shard, CausalContext dots) {
+        return dots.intersect(expiredContexts.get(shard));
+    }
+
+    void collect(long nowNanos, Collection<Neighbor> neighbors) {
+        recentSinceNanos = hasRun ? recentSinceNanos : nowNanos;
+        hasRun = true;
+        if (nowNanos - recentSinceNanos >= retentionNanos) {
+            recentSinceNanos = nowNanos;
+            expiredContexts = recentContexts;
+            recentContexts = IntStream.range(0, Key.SHARDS)
+                    .mapToObj(shard -> keyspace.shard(shard).context())
+                    .toList();
+        }
+        List<Neighbor> peers =
+                neighbors.stream().filter(neighbor -> neighbor.isPeer).toList();
+        List<Neighbor> responsive =
+                peers.stream().filter(peer -> !peer.queue.isStalled()).toList();
+        int kept = 0;
+        for (int shard = 0; shard < Key.SHARDS; shard++) {
+            if (keyspace.shard(shard).replacementCount() > 0) {
+                CausalContext seen = seenByAll(shard, peers);
+                keyspace.dropReplacements(
+                        shard, peers.size() < neighbors.size() ? retainedLongEnough(shard, seen) : seen);
+                // Records are given up first for non-peers, then for stalled peers, and then for all.
+                if (kept + countRemovalRecords(shard) > maxRemovalRecords) {
+                    keyspace.dropReplacements(shard, seen);
+                }
+                for (List<Neighbor> served : List.of(responsive, List.<Neighbor>of())) {
+                    if (kept + countRemovalRecords(shard) > maxRemovalRecords) {
+                        dropRemovals(shard, seenByAll(shard, served));
+                    }
+                }
+            }
+            kept += countRemovalRecords(shard);
+        }
+    }
+
+    private CausalContext seenByAll(int shard, List<Neighbor> peers) {
+        CausalContext seen = keyspace.shard(shard).context();
+        for (Neighbor peer : peers) {
+            seen = seen.intersect(peer.queue.seenDots(shard));
+        }
+        return seen;
+    }
+
+    /** Returns an estimate, so that the records of live writes are not scanned again and again. */
+    private int countRemovalRecords(int shard) {
+        int count = keyspace.shard(shard).replacementCount();
+        liveRecordCounts[shard] = Math.min(liveRecordCounts[shard], count);
+        return count - liveRecordCounts[shard];
+    }
+
+    private void dropRemovals(int shardNumber, CausalContext dots) {
+        Shard shard = keyspace.shard(shardNumber);
+        CausalContext.Builder live = new CausalContext.Builder();
+        liveRecordCounts[shardNumber] = 0;
+        shard.forEachReplacement(shard.context(), record -> {
+            if (shard.findWrite(record.dot()) != null) {
+                live.add(record.dot());
+                liveRecordCounts[shardNumber]++;
+            }
+            return true;
+        });
+        keyspace.dropReplacements(shardNumber, dots.subtract(live.build()));
+    }
+}

@@ -1,0 +1,297 @@
+package dev.muster.crdt.replication;
+
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.replication.ReplicationMessage.Deltas;
+import dev.muster.crdt.replication.ReplicationMessage.ShardDelta;
+import dev.muster.membership.retry.Backoff;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data that this node has to send to one neighbor, until it is acknowledged.
+ *
+ * <p>Pending changes are sets of dots, and the data is read from the shard at send time. An unresponsive neighbor thus
+ * costs only a few runs per shard, and a write that has been replaced in the meantime is not sent. Pending dots that do
+ * not fit in one delta become a {@link ShardTransfer}, and later changes to that shard wait for it.
+ *
+ * <p>Not thread safe; only the replicator uses it.
+ */
+final class SendQueue {
+    private static final int WINDOW_MESSAGES = 8;
+    private static final int MAX_BACKOFF_DOUBLINGS = 3;
+    /** After a timeout, one message of this fraction of the usual size is sent, because it may be a duplicate. */
+    private static final int PROBE_FRACTION = 8;
+
+    private static final int MAX_OVERDUE_BATCHES = 64;
+
+    /**
+     * One shard's part of a batch.
+     *
+     * @param dots the pending dots, or the dots of the transfer, for which it was sent
+     * @param context all dots that its delta covers
+     */
+    private record Part(
+            int shard,
+            CausalContext dots,
+            CausalContext context,
+            @Nullable ShardTransfer transfer) {}
+
+    private record Batch(List<Part> parts, long bytes) {}
+
+    private final Keyspace keyspace;
+    private final ReplicationLimits limits;
+    private final Backoff retransmitBackoff;
+    /** The dots that the neighbor is known to have observed, by shard. They only grow. */
+    private final Map<Integer, CausalContext> seenByShard = new HashMap<>();
+
+    private final TreeMap<Integer, CausalContext> pendingByShard = new TreeMap<>();
+    private final NavigableSet<Integer> shardsToSweep = new TreeSet<>();
+    private final TreeMap<Integer, ShardTransfer> transfers = new TreeMap<>();
+    private final TreeMap<Long, Batch> inFlight = new TreeMap<>();
+    /** The batches that have timed out. On a slow link their acknowledgments still arrive, and still count. */
+    private final TreeMap<Long, Batch> overdue = new TreeMap<>();
+
+    private long inFlightBytes;
+    private long lastBatchId;
+    private int lastSentShard = -1;
+    private long retransmitAtNanos;
+    /** The number of consecutive acknowledgment timeouts. */
+    private int missedAcks;
+
+    SendQueue(Keyspace keyspace, ReplicationLimits limits, long retransmitNanos) {
+        this.keyspace = keyspace;
+        this.limits = limits;
+        this.retransmitBackoff = Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS);
+    }
+
+    /** Queues those of the dots that the neighbor is not known to have. */
+    void addPending(int shard, CausalContext dots) {
+        CausalContext missing = dots.subtract(seenDots(shard));
+        if (!missing.isEmpty()) {
+            pendingByShard.merge(shard, missing, CausalContext::union);
+        }
+    }
+
+    /** Queues those of the dots that the neighbor neither has nor is about to receive. */
+    void addUnlessInFlight(int shard, CausalContext dots) {
+        addPending(shard, dots.subtract(inFlightDots(shard)));
+    }
+
+    /** Queues a sweep of the shard, because the neighbor may hold writes that are dead here. */
+    void addSweep(int shard) {
+        shardsToSweep.add(shard);
+    }
+
+    /** Adds the dots to those that the neighbor is known to have observed. */
+    void markSeen(int shard, CausalContext dots) {
+        seenByShard.merge(shard, dots, (before, added) -> before.leq(added) ? added : before.union(added));
+        pendingByShard.computeIfPresent(shard, (number, before) -> {
+            CausalContext rest = before.subtract(dots);
+            return rest.isEmpty() ? null : rest;
+        });
+    }
+
+    CausalContext seenDots(int shard) {
+        return seenByShard.getOrDefault(shard, CausalContext.EMPTY);
+    }
+
+    /** Returns the dots that the neighbor has observed together with all that they removed. */
+    CausalContext heldDots(int shard) {
+        ShardTransfer transfer = transfers.get(shard);
+        return transfer == null ? seenDots(shard) : seenDots(shard).subtract(transfer.unsettledDots());
+    }
+
+    /** Returns whether the neighbor {@linkplain #heldDots holds} these dots of each shard. */
+    boolean holds(List<CausalContext> dotsByShard) {
+        for (int shard = 0; shard < dotsByShard.size(); shard++) {
+            if (!dotsByShard.get(shard).leq(heldDots(shard))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    boolean isTransferring(int shard) {
+        return transfers.containsKey(shard) || shardsToSweep.contains(shard);
+    }
+
+    /** Returns whether everything has been sent and acknowledged. */
+    boolean isEmpty() {
+        return inFlight.isEmpty() && !hasWork();
+    }
+
+    private boolean hasWork() {
+        return !pendingByShard.isEmpty() || !transfers.isEmpty() || !shardsToSweep.isEmpty();
+    }
+
+    /** Returns whether a batch has timed out, and the one that was sent since has not been acknowledged either. */
+    boolean isStalled() {
+        return missedAcks > 0 && !inFlight.isEmpty();
+    }
+
+    long inFlightBytes() {
+        return inFlightBytes;
+    }
+
+    private CausalContext inFlightDots(int shard) {
+        return inFlight.values().stream()
+                .flatMap(batch -> batch.parts.stream())
+                .filter(part -> part.shard == shard)
+                .map(Part::context)
+                .reduce(CausalContext.EMPTY, CausalContext::union);
+    }
+
+    /** Treats all batches in flight as lost if the oldest one has timed out. */
+    void checkTimeout(long nowNanos) {
+        if (inFlight.isEmpty() || nowNanos - retransmitAtNanos < 0) {
+            return;
+        }
+        missedAcks++;
+        transfers.values().forEach(ShardTransfer::onTimedOut);
+        inFlight.values().stream()
+                .flatMap(batch -> batch.parts.stream())
+                .filter(part -> part.transfer == null)
+                .forEach(part -> addPending(part.shard, part.dots));
+        overdue.putAll(inFlight);
+        while (overdue.size() > MAX_OVERDUE_BATCHES) {
+            overdue.pollFirstEntry();
+        }
+        inFlight.clear();
+        inFlightBytes = 0;
+    }
+
+    /** Handles an acknowledgment, and returns whether it has ended a stall. */
+    boolean onAck(long nowNanos, long batchId) {
+        boolean wasStalled = isStalled();
+        // Later batches must not restart the timer, or they could postpone resending a lost one forever.
+        boolean isOldest = !inFlight.isEmpty() && batchId <= inFlight.firstKey();
+        Batch batch = inFlight.remove(batchId);
+        if (batch != null) {
+            inFlightBytes -= batch.bytes;
+            missedAcks = 0;
+        } else {
+            batch = overdue.remove(batchId);
+        }
+        if (batch != null) {
+            batch.parts.forEach(this::onDelivered);
+            retransmitAtNanos = isOldest ? nowNanos + retransmitBackoff.delayNanos(missedAcks + 1) : retransmitAtNanos;
+        }
+        return wasStalled && missedAcks == 0;
+    }
+
+    private void onDelivered(Part part) {
+        markSeen(part.shard, part.context);
+        if (part.transfer != null) {
+            part.transfer.onAcknowledged(part.dots);
+            if (part.transfer.isFinished()) {
+                transfers.remove(part.shard, part.transfer);
+            }
+        }
+    }
+
+    /** Returns the batches that the window has room for. */
+    List<Deltas> takeBatches(long nowNanos) {
+        return missedAcks == 0
+                ? takeBatches(nowNanos, (long) WINDOW_MESSAGES * limits.messageBytes())
+                : takeBatches(nowNanos, 1, limits.messageBytes() / PROBE_FRACTION);
+    }
+
+    /** Returns the batches that a window of the given size has room for. */
+    List<Deltas> takeBatches(long nowNanos, long windowBytes) {
+        return takeBatches(nowNanos, windowBytes, limits.messageBytes());
+    }
+
+    private List<Deltas> takeBatches(long nowNanos, long windowBytes, int messageBytes) {
+        List<Deltas> batches = new ArrayList<>();
+        while (hasWork() && inFlightBytes < windowBytes) {
+            BatchBuilder builder = new BatchBuilder(messageBytes);
+            shardsInTurn().forEach(builder::addShard);
+            if (builder.parts.isEmpty()) {
+                break;
+            }
+            if (inFlight.isEmpty()) {
+                retransmitAtNanos = nowNanos + retransmitBackoff.delayNanos(missedAcks + 1);
+            }
+            inFlight.put(++lastBatchId, new Batch(builder.parts, builder.bytes));
+            inFlightBytes += builder.bytes;
+            builder.deltas.sort(Comparator.comparingInt(ShardDelta::shard));
+            batches.add(new Deltas(lastBatchId, builder.deltas));
+        }
+        return batches;
+    }
+
+    /** Continues after the last shard of the previous batch, so that busy shards cannot starve the later ones. */
+    private List<Integer> shardsInTurn() {
+        NavigableSet<Integer> all = new TreeSet<>(pendingByShard.navigableKeySet());
+        all.addAll(transfers.keySet());
+        all.addAll(shardsToSweep);
+        List<Integer> shards = new ArrayList<>(all.tailSet(lastSentShard, false));
+        shards.addAll(all.headSet(lastSentShard, true));
+        return shards;
+    }
+
+    private final class BatchBuilder {
+        final List<Part> parts = new ArrayList<>();
+        final List<ShardDelta> deltas = new ArrayList<>();
+        final int maxBytes;
+        long bytes;
+
+        BatchBuilder(int maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        void addShard(int shard) {
+            if (bytes >= maxBytes) {
+                return;
+            }
+            if (!transfers.containsKey(shard)) {
+                addPendingOrStartTransfer(shard);
+            }
+            ShardTransfer transfer = transfers.get(shard);
+            ShardTransfer.Step step = transfer == null ? null : transfer.nextStep(seenDots(shard), remainingBytes());
+            if (step != null) {
+                add(new Part(shard, step.dots(), step.delta().context(), transfer), step.delta(), step.cost());
+            }
+        }
+
+        private void addPendingOrStartTransfer(int shard) {
+            CausalContext pending = pendingByShard.getOrDefault(shard, CausalContext.EMPTY);
+            pendingByShard.remove(shard);
+            Shard version = keyspace.shard(shard);
+            boolean mustSweep = shardsToSweep.remove(shard);
+            Delta delta = version.delta(pending, remainingBytes());
+            CausalContext context = delta.context();
+            if (!mustSweep && pending.leq(context)) {
+                add(new Part(shard, pending, context, null), delta, delta.sizeBytes());
+                return;
+            }
+            ShardTransfer transfer = !mustSweep && ShardTransfer.areRecordsComplete(version, pending)
+                    ? ShardTransfer.ofRecorded(version, pending)
+                    : ShardTransfer.withSweep(version, seenDots(shard), inFlightDots(shard), limits.contextRuns() / 2);
+            if (!transfer.isFinished()) {
+                transfers.put(shard, transfer);
+            }
+        }
+
+        private int remainingBytes() {
+            return (int) (maxBytes - bytes);
+        }
+
+        private void add(Part part, Delta delta, long cost) {
+            parts.add(part);
+            deltas.add(new ShardDelta(part.shard, delta));
+            bytes += Math.max(1, cost);
+            lastSentShard = part.shard;
+        }
+    }
+}
