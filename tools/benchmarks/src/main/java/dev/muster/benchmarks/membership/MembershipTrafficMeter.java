@@ -5,7 +5,9 @@ import dev.muster.benchmarks.process.SentMessageInstrument;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelectionMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts all messages and bytes that this process sends to other nodes, by category. Pekko creates one instance per
@@ -34,7 +36,7 @@ public final class MembershipTrafficMeter extends SentMessageInstrument {
     }
 
     @Override
-    protected void onMessageSent(Object message, int bytes) {
+    protected void onMessageSent(@Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int bytes) {
         MESSAGES.increment();
         adderOf(categoryOf(message)).add(bytes + LENGTH_BYTES);
     }

@@ -10,7 +10,8 @@ public abstract class SentMessageInstrument extends RemoteInstrument {
     private static final byte IDENTIFIER = 17;
 
     /** Called on the sending thread for each message. {@code bytes} is its size including headers. */
-    protected abstract void onMessageSent(Object message, int bytes);
+    protected abstract void onMessageSent(
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int bytes);
 
     @Override
     public final byte identifier() {
@@ -20,7 +21,7 @@ public abstract class SentMessageInstrument extends RemoteInstrument {
     @Override
     public final void remoteMessageSent(
             @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {
-        onMessageSent(message, size);
+        onMessageSent(recipient, message, sender, size);
     }
 
     @Override
