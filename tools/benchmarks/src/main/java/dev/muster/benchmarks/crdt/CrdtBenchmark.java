@@ -16,15 +16,18 @@ import java.util.Map;
  * Data, with default and with tuned settings.
  */
 public final class CrdtBenchmark {
-    private static final List<String> CASES = List.of("B1", "B2", "B3", "B4", "B5", "B6", "B7", "B10", "B11");
+    private static final List<String> CASES = List.of("B1", "B2", "B3", "B4", "B5", "B6", "B7", "B10", "B11", "B12");
     private static final int MAX_SIZE = 10_000_000;
+
+    /** Shorter than the time that {@link ReplicaCluster} allows for a command. */
+    private static final int MAX_LIMIT_SECONDS = 300;
 
     private final BenchOptions options;
     private final List<String> cases;
 
     private CrdtBenchmark(BenchOptions options) {
         this.options = options;
-        this.cases = options.choices("case", new Defaults(String.join(",", CASES), "B1,B3"), CASES);
+        this.cases = options.choices("case", new Defaults(String.join(",", CASES), "B1,B3,B12"), CASES);
     }
 
     /** Runs each selected scenario once per round and subject. */
@@ -90,6 +93,14 @@ public final class CrdtBenchmark {
                     "B11",
                     new PresenceScenario(
                             seconds, options.intValue("sessions", new Defaults("100000", "10000"), MAX_SIZE)));
+        }
+        if (cases.contains("B12")) {
+            scenarios.put(
+                    "B12",
+                    new JoinScenario(
+                            options.intValues("elements", new Defaults("1000000", "10000"), MAX_SIZE),
+                            options.intValue("rate", Defaults.always("20"), 10_000),
+                            options.intValue("limit", new Defaults("120", "30"), MAX_LIMIT_SECONDS)));
         }
         return scenarios;
     }

@@ -68,7 +68,13 @@ final class CrdtClusterMember {
                         "heal",
                         request -> setLinkMode(
                                 request.getString("other"), ThrottlerTransportAdapter.unthrottledThrottleMode()))
-                .on("bytes", request -> NamedValues.empty().with("bytes", ReplicationTrafficMeter.totalBytesSent()));
+                .on("bytes", request -> NamedValues.empty().with("bytes", ReplicationTrafficMeter.totalBytesSent()))
+                .on("bytes-to", request -> bytesSentTo(request.getString("other")));
+    }
+
+    private static NamedValues bytesSentTo(String peerAddress) {
+        return NamedValues.empty()
+                .with("bytes", ReplicationTrafficMeter.bytesSentTo(AddressFromURIString.parse(peerAddress)));
     }
 
     /**

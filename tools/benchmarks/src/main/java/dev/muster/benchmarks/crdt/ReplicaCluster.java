@@ -83,6 +83,16 @@ final class ReplicaCluster implements AutoCloseable {
         return sum;
     }
 
+    /** Returns the replication bytes that two nodes have sent to each other so far. */
+    double bytesBetween(int first, int second) throws IOException, InterruptedException {
+        return bytesSent(first, second) + bytesSent(second, first);
+    }
+
+    private double bytesSent(int from, int to) throws IOException, InterruptedException {
+        return ask(from, "bytes-to", NamedValues.empty().with("other", addresses.get(to)))
+                .getDouble("bytes");
+    }
+
     @Override
     public void close() {
         children.forEach(BenchProcess::close);

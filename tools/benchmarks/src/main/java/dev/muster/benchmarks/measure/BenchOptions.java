@@ -45,6 +45,7 @@ public final class BenchOptions {
             "rate",
             "loads",
             "timeout",
+            "limit",
             "shards",
             "stores",
             "before",
