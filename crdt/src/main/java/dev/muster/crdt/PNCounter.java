@@ -264,6 +264,52 @@ public record PNCounter(Shard shard, DotStore writes) {
                 current -> in(current, writes.key()).compactResets(replica)));
     }
 
+    /**
+     * Returns the delta with which {@code replica} garbage collects only what was already obsolete in an earlier view,
+     * which is all that it can do for a counter that is reset again and again. The conditions of {@link #settled} must
+     * hold for that view.
+     */
+    @Internal
+    public Delta settledAsOf(long replica, PNCounter earlier) {
+        DecodedWrites confirmed = earlier.new DecodedWrites();
+        return shard.together(List.of(
+                current -> in(current, writes.key()).dropObservedTakeovers(replica, confirmed),
+                current -> in(current, writes.key()).dropObsoleteMarkers(replica, confirmed)));
+    }
+
+    /** A takeover no longer affects the value on a node that has a reset which observed it. */
+    private Delta dropObservedTakeovers(long replica, DecodedWrites confirmed) {
+        DecodedWrites.ReplicaCount own = new DecodedWrites().counts.get(replica);
+        Marker reset = confirmed.resets.get(replica);
+        if (own == null
+                || reset == null
+                || reset.sequence() < own.total.baseline().sequence()) {
+            return Delta.EMPTY;
+        }
+        List<Takeover> needed = own.total.takeovers().stream()
+                .filter(takeover -> takeover.takeoverSequence() > reset.sequence())
+                .toList();
+        Total compacted = new Total(own.total.total(), own.total.baseline(), needed);
+        return compacted.equals(own.total)
+                ? Delta.EMPTY
+                : shard.written(replica, writes.key(), compacted.encode(), own.dots);
+    }
+
+    private Delta dropObsoleteMarkers(long replica, DecodedWrites confirmed) {
+        DecodedWrites decoded = new DecodedWrites();
+        CausalContext own = decoded.dotsOfResets(write -> write.replica() == replica);
+        SortedMap<Long, Marker> needed = new TreeMap<>(decoded.resets);
+        needed.entrySet()
+                .removeIf(seen -> seen.getValue().equals(confirmed.resets.get(seen.getKey()))
+                        && !confirmed.isMarkerNeeded(seen.getKey(), seen.getValue())
+                        && !decoded.isMarkerNeeded(seen.getKey(), seen.getValue())
+                        && shard.context()
+                                .contains(new Dot(seen.getKey(), seen.getValue().sequence())));
+        return own.isEmpty() || needed.equals(decoded.resets)
+                ? Delta.EMPTY
+                : shard.written(replica, writes.key(), new Reset(needed).encode(), own);
+    }
+
     private Delta compactTotal(long replica) {
         DecodedWrites.ReplicaCount own = new DecodedWrites().counts.get(replica);
         return own == null || own.total.takeovers().isEmpty()

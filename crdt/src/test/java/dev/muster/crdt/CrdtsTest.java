@@ -233,6 +233,22 @@ class CrdtsTest {
     }
 
     @Test
+    void flushes_fail_at_once_on_a_downed_node() {
+        a.crdts.close();
+        b.crdts.counters().get("clicks").increment();
+        CompletionStage<Void> waiting = b.crdts.flush(Level.ALL, Duration.ofDays(1));
+
+        Cluster.get(b.system).manager().tell(new Down(b.address()));
+
+        assertThat(waiting)
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withCauseInstanceOf(IllegalStateException.class)
+                .withMessageContaining("downed; restart its process");
+        assertThat(b.crdts.flush(Level.ALL, Duration.ofDays(1))).isCompletedExceptionally();
+    }
+
+    @Test
     void a_timeout_over_100_days_is_rejected_immediately_and_changes_nothing() {
         Duration tooLong = Duration.ofMillis(Long.MAX_VALUE);
         Presence room = a.crdts.presence("room");

@@ -4,6 +4,7 @@ import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.PNCounter;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
@@ -52,6 +53,9 @@ final class CrdtGarbageCollector {
 
     /** The counters in which this node has written reset or takeover metadata. */
     private final SortedSet<Key> unsettledCounters = new TreeSet<>();
+
+    /** An earlier state of each such counter, which the members can confirm however often it has been reset since. */
+    private final Map<Key, DotStore> compactionTargets = new HashMap<>();
 
     private boolean isClaimPending;
     private long nextRunNanos;
@@ -140,15 +144,28 @@ final class CrdtGarbageCollector {
     private void compactCounters(SortedSet<Integer> written) {
         for (Key key : List.copyOf(unsettledCounters)) {
             keyspace.write(key.shard(), shard -> {
-                PNCounter counter = PNCounter.in(shard, key);
-                if (!agreement.confirmOrQuery(key.shard(), counter.unsettled(self.uid()))) {
-                    return Delta.EMPTY;
+                Delta delta = ExpiryStamp.keptDuring(shard, self.uid(), key, current -> compact(current, key));
+                if (!delta.isEmpty()) {
+                    written.add(key.shard());
                 }
-                unsettledCounters.remove(key);
-                written.add(key.shard());
-                return ExpiryStamp.keptDuring(shard, self.uid(), key, current -> counter.settled(self.uid()));
+                return delta;
             });
         }
+    }
+
+    private Delta compact(Shard shard, Key key) {
+        PNCounter counter = PNCounter.in(shard, key);
+        if (agreement.confirmOrQuery(key.shard(), counter.unsettled(self.uid()))) {
+            unsettledCounters.remove(key);
+            compactionTargets.remove(key);
+            return counter.settled(self.uid());
+        }
+        PNCounter target = new PNCounter(shard, compactionTargets.computeIfAbsent(key, shard::key));
+        if (!agreement.confirmOrQuery(key.shard(), target.unsettled(self.uid()))) {
+            return Delta.EMPTY;
+        }
+        compactionTargets.put(key, counter.writes());
+        return counter.settledAsOf(self.uid(), target);
     }
 
     private void retireDepartedReplicas(long nowNanos, Collection<Neighbor> neighbors, SortedSet<Integer> written) {

@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.replication.ReplicationMessage.DigestMismatch;
@@ -8,6 +9,7 @@ import dev.muster.crdt.replication.ReplicationMessage.DigestQuery;
 import dev.muster.crdt.replication.ReplicationMessage.DigestReply;
 import dev.muster.membership.NodeId;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -17,7 +19,8 @@ import java.util.TreeMap;
  *
  * <p>Two nodes compare a hash of their live writes among the dots that both have. Each leaves out what was replaced by
  * dots that the other lacks, so the hashes match while both keep writing and deleting. If they differ, each node
- * {@linkplain ShardTransfer sweeps} the other's shard.
+ * {@linkplain ShardTransfer sweeps} the other's shard. If the dots have too many runs for one message, the comparison
+ * continues where the reply has ended.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
@@ -27,9 +30,10 @@ final class DigestChecks {
     /**
      * A query that waits for its reply.
      *
-     * @param round the round of the neighbor's last report that had arrived, or none if some dots had to be left out
+     * @param dots all dots that remain to be compared, of which the query may have only the first
+     * @param round the round of the neighbor's last report that had arrived when the comparison began
      */
-    private record Check(NodeId node, int shard, Shard version, long round, long sentNanos) {}
+    private record Check(NodeId node, int shard, Shard version, CausalContext dots, long round, long sentNanos) {}
 
     private final Keyspace keyspace;
     private final MemberAgreement agreement;
@@ -65,14 +69,17 @@ final class DigestChecks {
 
     /** Compares the writes that have one of the dots, which must include those of the departed replicas. */
     void start(long nowNanos, Neighbor with, int shard, CausalContext dots, List<AddressedMessage> outgoing) {
+        query(nowNanos, with, shard, dots, with.reports.arrivedRound(shard), outgoing);
+    }
+
+    private void query(
+            long nowNanos, Neighbor with, int shard, CausalContext dots, long round, List<AddressedMessage> outgoing) {
         Shard version = keyspace.shard(shard);
         CausalContext compared = withoutReplacedBeyond(version, dots, with.queue.seenDots(shard));
-        boolean isWhole = compared.runCount() <= maxRuns && version.context().runCount() <= maxRuns;
-        long round = isWhole ? with.reports.arrivedRound(shard) : ContextReports.NO_ROUND;
-        checks.put(++lastQueryId, new Check(with.node, shard, version, round, nowNanos));
+        checks.put(++lastQueryId, new Check(with.node, shard, version, compared, round, nowNanos));
         outgoing.add(new AddressedMessage(
                 with.node,
-                new DigestQuery(lastQueryId, shard, version.context().head(maxRuns), compared.head(maxRuns))));
+                new DigestQuery(lastQueryId, shard, version.context().tail(maxRuns), compared.head(maxRuns))));
     }
 
     private static CausalContext withoutReplacedBeyond(Shard version, CausalContext dots, CausalContext otherContext) {
@@ -82,12 +89,12 @@ final class DigestChecks {
     void onQuery(Neighbor from, DigestQuery query, List<AddressedMessage> outgoing) {
         Shard shard = keyspace.shard(query.shard());
         CausalContext compared = withoutReplacedBeyond(shard, query.dots().intersect(shard.context()), query.context())
-                .head(maxRuns + 1);
+                .head(maxRuns);
         outgoing.add(new AddressedMessage(
                 from.node, new DigestReply(query.queryId(), compared, shard.hashOfWritesIn(compared))));
     }
 
-    void onReply(Neighbor from, DigestReply reply, List<AddressedMessage> outgoing) {
+    void onReply(long nowNanos, Neighbor from, DigestReply reply, List<AddressedMessage> outgoing) {
         Check check = checks.remove(reply.queryId());
         if (check == null || !check.node.equals(from.node)) {
             return;
@@ -95,9 +102,20 @@ final class DigestChecks {
         if (check.version.hashOfWritesIn(reply.dots()) != reply.hash()) {
             from.queue.addSweep(check.shard);
             outgoing.add(new AddressedMessage(from.node, new DigestMismatch(check.shard)));
-        } else if (reply.dots().runCount() <= maxRuns) {
-            from.onVerified(check.shard, check.round);
+            return;
         }
+        CausalContext covered = reply.dots().runCount() < maxRuns ? check.dots.head(maxRuns) : reply.dots();
+        CausalContext rest = covered.isEmpty() ? covered : check.dots.subtract(check.dots.upTo(lastDotOf(covered)));
+        if (rest.isEmpty()) {
+            from.onVerified(check.shard, check.round);
+        } else {
+            query(nowNanos, from, check.shard, rest, check.round, outgoing);
+        }
+    }
+
+    private static Dot lastDotOf(CausalContext dots) {
+        long replica = Collections.max(dots.replicas());
+        return new Dot(replica, dots.last(replica));
     }
 
     /** A member of the previous release cannot sweep, but returns those of the dots that are dead there. */

@@ -437,7 +437,7 @@ public final class Replicator {
         } else if (message instanceof ReplicationMessage.DigestQuery query) {
             digests.onQuery(from, query, outgoing);
         } else if (message instanceof ReplicationMessage.DigestReply reply) {
-            digests.onReply(from, reply, outgoing);
+            digests.onReply(nowNanos, from, reply, outgoing);
         } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
             digests.onMismatch(from, mismatch, outgoing);
         }

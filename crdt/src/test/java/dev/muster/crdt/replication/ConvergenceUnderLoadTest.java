@@ -87,6 +87,9 @@ class ConvergenceUnderLoadTest {
                 "restore must complete", schedule -> {
                     Map<Node, Long> hashes = new HashMap<>();
                     schedule.receiving = (at, message) -> {
+                        if (!(message instanceof Deltas)) {
+                            return message;
+                        }
                         Long hash = hashOfDepartedWrites(schedule, at);
                         if (!hash.equals(hashes.put(at, hash))) {
                             neighborsOf(at).values().forEach(neighbor -> {

@@ -47,7 +47,7 @@ import java.util.stream.IntStream;
  */
 final class LoadSchedule {
     /** The time for a write to be visible on all nodes that have started, and for a flush, a token or a take. */
-    static final Duration REQUEST_TIME = Duration.ofSeconds(20);
+    static final Duration REQUEST_TIME = Duration.ofSeconds(15);
     /** The time for a join, and for a clean-up or a hand-over. */
     static final Duration RECOVERY_TIME = Duration.ofSeconds(30);
 
@@ -172,7 +172,7 @@ final class LoadSchedule {
                         .as(label("a node receives the data about once"))
                         .isLessThanOrEqualTo(ARCHIVED_ELEMENTS * 3 / 2);
             }
-            long restored = request("restore", node, RECOVERY_TIME, () -> {
+            long restored = request("restore", node, REQUEST_TIME, () -> {
                 serving.add(node);
                 load.onStarted(node);
             });
@@ -221,6 +221,7 @@ final class LoadSchedule {
 
     private void stop(Node node) {
         departures++;
+        load.onStopped(node);
         serving.remove(node);
         tasks.removeIf(task -> task.owner == node);
         cluster.crash(node.id.port() - 1000);
@@ -245,7 +246,22 @@ final class LoadSchedule {
                 poster[0] = pick();
                 handOver.post(poster[0].store, poster[0].id.uid());
             }
-            return serving.stream().allMatch(node -> handOver.isMergedInto(node.store));
+            boolean isMerged = serving.stream().allMatch(node -> handOver.isMergedInto(node.store));
+            if (isMerged) {
+                serving.forEach(node -> reclaim(node, handOver.replica()));
+            }
+            return isMerged;
+        });
+    }
+
+    /** The rights of a node that was downed while it gave some away stay frozen until an operator reclaims them. */
+    private void reclaim(Node at, long replica) {
+        at.store.write(STOCK.shard(), shard -> {
+            Delta release = BoundedCounter.in(shard, STOCK).released(at.id.uid(), List.of(replica));
+            if (!release.isEmpty()) {
+                count("rights reclaimed");
+            }
+            return release;
         });
     }
 

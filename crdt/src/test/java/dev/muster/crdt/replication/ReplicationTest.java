@@ -259,6 +259,31 @@ class ReplicationTest {
     }
 
     @Test
+    void departed_nodes_leave_no_trace_in_a_counter_that_is_reset_without_a_pause() {
+        SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
+        cluster.faults(slow());
+        Key clicks = Handles.counter("clicks");
+        CrdtStore resetting = cluster.node(1).store;
+        cluster.network().schedulePeriodicTimer(cluster.node(1).id.address(), 20 * MILLI, now -> {
+            cluster.all().forEach(node -> node.store.counterSlot(clicks).add(1));
+            resetting.resetCounter(resetting.counterSlot(clicks));
+        });
+        for (int run = 0; run < 5; run++) {
+            cluster.runFor(4 * SECOND);
+            cluster.crash(2);
+            cluster.start(2);
+        }
+
+        cluster.runFor(12 * SECOND);
+
+        resetting.shard(clicks.shard()).key(clicks).forEach(write -> {
+            assertThat(PNCounter.observedBy(write.content()).replicas()).isSubsetOf(1L, 2L, 8L);
+            assertThat(PNCounter.isUnsettled(write.content())).isEqualTo(PNCounter.isReset(write.content()));
+        });
+        assertThat(replicas(cluster.node(1), clicks)).containsOnly(1L, 2L, 8L);
+    }
+
+    @Test
     void a_departed_node_is_not_taken_over_twice_when_the_first_member_changes() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
         SimulatedCluster.Node first = cluster.start(1);

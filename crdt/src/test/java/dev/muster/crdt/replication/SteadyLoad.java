@@ -21,7 +21,8 @@ import java.util.stream.IntStream;
 
 /**
  * The writes of {@link LoadSchedule}, with a model of their result. In each step, a node increments a counter, adds to
- * a set and removes from it, opens and closes a presence session, and deletes a counter that any node has written.
+ * a set and removes from it, opens and closes a presence session, and may delete a counter: one that a departed node
+ * has written, if there are any.
  */
 final class SteadyLoad {
     static final Key VISITS = new Key("kept visits", Key.Type.COUNTER);
@@ -37,7 +38,7 @@ final class SteadyLoad {
     private final int seed;
     private final Random random;
     private final Map<Node, Writer> writers = new HashMap<>();
-    private final List<Key> carts = new ArrayList<>();
+    private final Deque<Key> abandonedCarts = new ArrayDeque<>();
     private long visits;
     private int lastNumber;
 
@@ -50,6 +51,7 @@ final class SteadyLoad {
         final Deque<Integer> temporary = new ArrayDeque<>();
         final List<String> closedSessions = new ArrayList<>();
         final Deque<OpenSession> sessions = new ArrayDeque<>();
+        final Deque<Key> carts = new ArrayDeque<>();
         long lastVisits;
     }
 
@@ -78,8 +80,12 @@ final class SteadyLoad {
     void onStarted(Node node) {
         writers.put(node, new Writer());
         for (int count = 0; count < CARTS_PER_NODE; count++) {
-            carts.add(addField(node));
+            writers.get(node).carts.add(addField(node));
         }
+    }
+
+    void onStopped(Node node) {
+        abandonedCarts.addAll(writers.get(node).carts);
     }
 
     void step(Node node) {
@@ -99,8 +105,10 @@ final class SteadyLoad {
             writer.closedSessions.add(writer.sessions.peek().key);
             writer.sessions.remove().session.close();
         }
-        if (!carts.isEmpty() && random.nextBoolean()) {
-            node.store.delete(carts.remove(random.nextInt(carts.size())));
+        if (!abandonedCarts.isEmpty() && random.nextInt(3) > 0) {
+            node.store.delete(abandonedCarts.remove());
+        } else if (random.nextInt(5) == 0) {
+            addAndDeleteField(node);
         }
     }
 

@@ -1,0 +1,151 @@
+package dev.muster.crdt.replication;
+
+import static dev.muster.crdt.replication.DurableSchedule.SET;
+import static dev.muster.crdt.replication.DurableSchedule.element;
+import static dev.muster.crdt.replication.DurableSchedule.set;
+import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Level;
+import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.replication.DataTransfers.Goal;
+import dev.muster.crdt.replication.SimulatedCluster.Node;
+import dev.muster.faults.Bandwidth;
+import dev.muster.faults.LinkFaults;
+import dev.muster.membership.MembershipEvent;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests joins and flushes that move much data, with the limits of production. */
+class TransferTest {
+    private static final int ELEMENTS = 20_000;
+    private static final int ELEMENT_BYTES = 200;
+    private static final long LIVE_BYTES = (long) ELEMENTS * ELEMENT_BYTES;
+
+    private final SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 0);
+
+    /** Starts members with a set that has a hole after each element, and then limits the bandwidth. */
+    private void startWithHoles(int members, long bytesPerSecond) {
+        IntStream.range(0, members).forEach(cluster::start);
+        for (int number = 0; number < 2 * ELEMENTS; number++) {
+            byte[] content = Arrays.copyOf(element(number), ELEMENT_BYTES);
+            SteadyLoad.add(cluster.node(0), SET, content);
+            if (number % 2 == 0) {
+                SteadyLoad.remove(cluster.node(0), SET, content);
+            }
+        }
+        cluster.runFor(5 * SECOND);
+        cluster.faults(LinkFaults.quiet().withBandwidth(new Bandwidth(bytesPerSecond, 4 << 20)));
+        cluster.sentBytes = 0;
+    }
+
+    private Node join(int number, Duration stallTimeout) {
+        Node joiner = cluster.start(number);
+        joiner.replicator.requestTransfer(cluster.network().nowNanos(), 1, Goal.JOINED, stallTimeout);
+        return joiner;
+    }
+
+    private boolean succeeds(Node node) {
+        WaitOutcome outcome = cluster.end(node);
+        return outcome.reached() >= outcome.needed();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {200_000, 10_000_000})
+    void a_set_with_holes_arrives_once_even_if_that_takes_longer_than_the_timeout(long bytesPerSecond) {
+        startWithHoles(2, bytesPerSecond);
+
+        Node joiner = join(2, Duration.ofSeconds(3));
+
+        assertThat(succeeds(joiner)).isTrue();
+        assertThat(set(joiner, SET).size()).isEqualTo(ELEMENTS);
+        assertThat(cluster.sentBytes).isLessThan(LIVE_BYTES * 5 / 4);
+    }
+
+    @Test
+    void another_member_continues_where_a_silent_source_has_stopped() {
+        startWithHoles(2, 1_000_000);
+        Node joiner = join(2, Duration.ofSeconds(10));
+        cluster.runFor(3 * SECOND);
+        assertThat(set(joiner, SET).size()).isBetween(ELEMENTS / 4, ELEMENTS * 3 / 4);
+
+        cluster.network().crash(cluster.node(0).id.address());
+
+        assertThat(succeeds(joiner)).isTrue();
+        assertThat(set(joiner, SET).size()).isEqualTo(ELEMENTS);
+        assertThat(cluster.node(1).ownSentBytes).isLessThan(LIVE_BYTES * 3 / 4);
+    }
+
+    @Test
+    void a_join_fails_and_names_the_member_if_the_only_source_is_unreachable() {
+        startWithHoles(1, 1_000_000);
+        Node source = cluster.node(0);
+        Node joiner = join(1, Duration.ofSeconds(20));
+        cluster.start(2);
+        cluster.runFor(2 * SECOND);
+
+        cluster.isolate(0);
+        joiner.hears(new MembershipEvent.Unreachable(source.id));
+
+        assertThat(succeeds(joiner)).isFalse();
+        assertThat(joiner.replicator.drainWarnings())
+                .anyMatch(warning -> warning.contains("waited at least 10 s for the replicated data")
+                        && warning.contains(source.id + "=1"));
+    }
+
+    @Test
+    void a_joining_node_warns_if_the_only_source_is_removed() {
+        startWithHoles(1, 1_000_000);
+        Node source = cluster.node(0);
+        Node joiner = join(1, Duration.ofSeconds(20));
+        cluster.runFor(2 * SECOND);
+
+        cluster.crash(0);
+
+        assertThat(succeeds(joiner)).isTrue();
+        assertThat(joiner.replicator.drainWarnings())
+                .singleElement()
+                .asString()
+                .contains(source.id.toString(), "is lost");
+    }
+
+    @Test
+    void a_flush_covers_removals_whose_records_have_overflowed() {
+        cluster.limits = ReplicationLimits.of(CrdtSettings.lan().withBufferBytes(64 << 10));
+        startWithHoles(2, 1_000_000);
+        Node writer = cluster.node(0);
+        cluster.isolate(1);
+        for (int number = 1; number < ELEMENTS; number += 2) {
+            SteadyLoad.remove(writer, SET, Arrays.copyOf(element(number), ELEMENT_BYTES));
+        }
+        cluster.runFor(3 * SECOND);
+        assertThat(writer.store.shard(SET.shard()).replacementCount()).isZero();
+
+        cluster.network().heal();
+        writer.replicator.requestFlush(cluster.network().nowNanos(), 1, Level.ALL, Duration.ofSeconds(20));
+
+        assertThat(succeeds(writer)).isTrue();
+        assertThat(set(cluster.node(1), SET).size()).isEqualTo(ELEMENTS / 2);
+    }
+
+    @Test
+    void no_replaced_write_stays_while_two_keys_of_a_shard_are_overwritten_in_turn() {
+        IntStream.range(0, 2).forEach(cluster::start);
+        Key other = SteadyLoad.beside(SET, "other");
+
+        for (int write = 0; write < 3000; write++) {
+            SteadyLoad.add(cluster.node(0), SET, element(1));
+            SteadyLoad.add(cluster.node(0), other, element(1));
+            if (write % 3 == 0) {
+                cluster.runFor(20 * MILLI);
+                assertThat(cluster.node(1).store.shard(SET.shard()).size()).isLessThanOrEqualTo(2);
+            }
+        }
+    }
+}
