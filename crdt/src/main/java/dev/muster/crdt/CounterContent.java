@@ -1,5 +1,6 @@
 package dev.muster.crdt;
 
+import dev.muster.crdt.keyspace.DeltaFormat;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -32,7 +33,7 @@ sealed interface CounterContent {
         }
 
         private static Marker read(FrameReader reader) {
-            return new Marker(reader.readVarint(), reader.readZigzag());
+            return new Marker(readSequence(reader), reader.readZigzag());
         }
 
         private void write(FrameWriter writer) {
@@ -111,11 +112,19 @@ sealed interface CounterContent {
         FrameReader reader = new FrameReader(content, VERSION);
         int kind = (int) reader.readVarintAtMost(RESET);
         return switch (kind) {
-            case PLAIN -> new Total(reader.readZigzag(), new Marker(reader.readVarint(), 0), List.of());
+            case PLAIN -> new Total(reader.readZigzag(), new Marker(readSequence(reader), 0), List.of());
             case TOTAL -> new Total(reader.readZigzag(), Marker.read(reader), readTakeovers(reader));
             case RESET -> new Reset(readObserved(reader));
             default -> throw new MalformedFrameException("Unknown kind of counter content " + kind);
         };
+    }
+
+    private static long readSequence(FrameReader reader) {
+        long sequence = reader.readVarintAtMost(DeltaFormat.MAX_SEQUENCE);
+        if (sequence == 0) {
+            throw new MalformedFrameException("A sequence number in a counter must be positive");
+        }
+        return sequence;
     }
 
     private static List<Takeover> readTakeovers(FrameReader reader) {
@@ -123,7 +132,7 @@ sealed interface CounterContent {
         int count = reader.readCount(MAX_REPLICAS, Long.BYTES + 1 + 2 * MIN_MARKER_BYTES);
         for (int i = 0; i < count; i++) {
             takeovers.add(
-                    new Takeover(reader.readFixed64(), reader.readVarint(), Marker.read(reader), Marker.read(reader)));
+                    new Takeover(reader.readFixed64(), readSequence(reader), Marker.read(reader), Marker.read(reader)));
         }
         return takeovers;
     }

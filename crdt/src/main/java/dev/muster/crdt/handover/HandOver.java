@@ -14,6 +14,7 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.DeltaFormat;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.UnacknowledgedWrites;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -187,8 +188,13 @@ public record HandOver(
     }
 
     private static WriteHistory readHistory(FrameReader reader, long replica) {
+        List<Write> writes = DeltaFormat.read(reader, replica).writes();
+        if (writes.stream().map(Write::key).distinct().count() != 1
+                || !writes.stream().allMatch(UnacknowledgedWrites::isBalance)) {
+            throw new MalformedFrameException("A history must consist of the totals or accounts of one counter");
+        }
         List<WriteHistory.Version> versions = new ArrayList<>();
-        for (Write write : DeltaFormat.read(reader, replica).writes()) {
+        for (Write write : writes) {
             versions.add(
                     new WriteHistory.Version(write, ORIGINS.get((int) reader.readVarintAtMost(ORIGINS.size() - 1L))));
         }

@@ -37,7 +37,7 @@ public final class DeltaFormat {
     private static final int MIN_REPLACEMENT_BYTES = 3;
 
     /** Larger sequence numbers are rejected, so that incrementing one can never overflow. */
-    private static final long MAX_SEQUENCE = 1L << 62;
+    public static final long MAX_SEQUENCE = 1L << 62;
 
     private static final Key.Type[] TYPES = Key.Type.values();
 
@@ -79,7 +79,7 @@ public final class DeltaFormat {
         for (int i = 0; i < count; i++) {
             Dot dot = readDot(reader, replicas, previous);
             key = readKey(reader, key);
-            writes.add(new Write(dot, key, readContent(reader, key.type())));
+            writes.add(new Write(dot, key, readContent(reader, key)));
             previous = dot;
         }
         List<Replacement> replacements = new ArrayList<>();
@@ -194,6 +194,9 @@ public final class DeltaFormat {
     private static Key readKey(FrameReader reader, @Nullable Key previous) {
         String name = reader.readString(CrdtStore.MAX_KEY_BYTES);
         if (!name.isEmpty()) {
+            if (name.charAt(0) == Key.DIVIDER) {
+                throw new MalformedFrameException("A key's top-level name must not be empty");
+            }
             return new Key(name, typeForNumber((int) reader.readVarintAtMost(Integer.MAX_VALUE)));
         }
         if (previous == null) {
@@ -211,7 +214,12 @@ public final class DeltaFormat {
         throw new MalformedFrameException("Unknown key type " + number);
     }
 
-    private static byte[] readContent(FrameReader reader, Key.Type type) {
+    /**
+     * Rejects all content that the replicator would fail to read after the join. Presence sessions and the chunks of
+     * hand-overs pass unchecked, because they may have a later format, and their readers skip what they cannot decode.
+     */
+    private static byte[] readContent(FrameReader reader, Key key) {
+        Key.Type type = key.type();
         byte[] content = reader.readBytes(CrdtStore.MAX_ELEMENT_BYTES + Long.BYTES);
         boolean isValid = switch (type) {
             case COUNTER, GROW_ONLY_COUNTER -> PNCounter.isContent(content);
@@ -223,6 +231,9 @@ public final class DeltaFormat {
         };
         if (!isValid) {
             throw new MalformedFrameException("Invalid content for a key of type " + type);
+        }
+        if (!HiddenKeys.isValidContent(key, content)) {
+            throw new MalformedFrameException("Invalid time to live or expiry stamp");
         }
         return content;
     }

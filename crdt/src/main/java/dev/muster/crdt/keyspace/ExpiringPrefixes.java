@@ -27,10 +27,14 @@ public record ExpiringPrefixes(NavigableMap<String, Long> millisByPrefix) {
 
     /** Validates a user-supplied time to live. */
     public static Duration requireValid(String name, Duration timeToLive) {
-        if (timeToLive.compareTo(Duration.ofSeconds(1)) < 0 || timeToLive.compareTo(Duration.ofDays(MAX_DAYS)) > 0) {
+        if (!isValid(timeToLive)) {
             throw new IllegalArgumentException(name + " must be 1 second to " + MAX_DAYS + " days, was " + timeToLive);
         }
         return timeToLive;
+    }
+
+    static boolean isValid(Duration timeToLive) {
+        return timeToLive.compareTo(Duration.ofSeconds(1)) >= 0 && timeToLive.compareTo(Duration.ofDays(MAX_DAYS)) <= 0;
     }
 
     /** Returns the cluster role with which a member advertises the time to live of a prefix. */

@@ -5,6 +5,7 @@ import dev.muster.crdt.causal.Write;
 import dev.muster.membership.wire.Pure;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 
 /**
  * The keys that hold Muster's own data. Their names have an empty map field, which applications cannot write and maps
@@ -39,6 +40,23 @@ public final class HiddenKeys {
     /** Returns whether a top-level name leaves room for the names of its hidden keys. */
     public static boolean canExpire(String name) {
         return name.getBytes(StandardCharsets.UTF_8).length < CrdtStore.MAX_KEY_BYTES;
+    }
+
+    /** Returns false if the key is a {@link #timeToLive} or an {@link #expiryStamp}, and the content is damaged. */
+    static boolean isValidContent(Key key, byte[] content) {
+        if (!isExpiry(key)) {
+            return true;
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(content);
+        return switch (key.type()) {
+            case REGISTER -> content.length == 2 * Long.BYTES && isValidTimeToLive(bytes.getLong(Long.BYTES));
+            case MULTI_REGISTER -> content.length == 2 * Long.BYTES && bytes.getLong(0) >= 0;
+            default -> true; // Nothing reads the content, and a later release may use such a key.
+        };
+    }
+
+    private static boolean isValidTimeToLive(long millis) {
+        return millis == 0 || ExpiringPrefixes.isValid(Duration.ofMillis(millis));
     }
 
     /** Reads the content of a write to a {@link #timeToLive}. */

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * Keeps what a hand-over needs beyond the state of one shard: which of this node's writes the others have acknowledged,
  * the history of its counters since then, and the removals whose records were discarded. Guarded by the shard's lock.
  */
-final class UnacknowledgedWrites {
+public final class UnacknowledgedWrites {
     /** Beyond this number, a counter's new version takes the place of its latest one. */
     private static final int MAX_VERSIONS = 4096;
 
@@ -39,7 +39,7 @@ final class UnacknowledgedWrites {
     }
 
     /** Returns whether the write is a replica's running total or account, as opposed to a reset. */
-    private static boolean isBalance(Write write) {
+    public static boolean isBalance(Write write) {
         Key.Type type = write.key().type();
         return type == Key.Type.BOUNDED_COUNTER || (type.isCounter() && !PNCounter.isReset(write.content()));
     }

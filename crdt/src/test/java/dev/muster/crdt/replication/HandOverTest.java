@@ -9,17 +9,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.causal.ShardHandOver;
+import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.causal.WriteHistory;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the cases that {@link HandOverSchedule} does not reach. */
 class HandOverTest {
@@ -171,5 +185,35 @@ class HandOverTest {
 
         assertThat(cluster.end(cluster.node(0)).reached()).isEqualTo(2);
         assertThat(set(cluster.node(2), SET).size()).isEqualTo(1);
+    }
+
+    static Stream<Named<List<Write>>> invalidHistories() {
+        Delta total = PNCounter.in(Shard.EMPTY, DurableSchedule.COUNTER).totalled(1, 5);
+        Shard shard = Shard.EMPTY.join(total).shard();
+        Write first = total.writes().get(0);
+        Write reset = PNCounter.in(shard, first.key()).reset(1).writes().get(0);
+        Write account = BoundedCounter.in(shard, STOCK).added(1, 5).writes().get(0);
+        return Stream.of(
+                Named.of("no versions", List.of()),
+                Named.of("a reset", List.of(first, reset)),
+                Named.of("two keys", List.of(first, account)),
+                Named.of(
+                        "a set",
+                        shard.written(1, SET, new byte[0], CausalContext.EMPTY).writes()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("invalidHistories")
+    void a_hand_over_with_an_invalid_counter_history_is_unreadable(List<Write> writes) {
+        WriteHistory history = new WriteHistory(writes.stream()
+                .map(write -> new WriteHistory.Version(write, WriteHistory.Origin.WRITTEN))
+                .toList());
+        ShardHandOver part =
+                new ShardHandOver(CausalContext.of(1, 1, 2), Delta.EMPTY, CausalContext.EMPTY, List.of(history));
+        HandOver handOver = new HandOver(1, 1, DurableKeyPrefixes.NONE, new TreeMap<>(Map.of(0, part)));
+        List<String> problems = new ArrayList<>();
+
+        assertThat(HandOver.fromChunks(handOver.toChunks(), problems::add)).isEmpty();
+        assertThat(problems).hasSize(1);
     }
 }

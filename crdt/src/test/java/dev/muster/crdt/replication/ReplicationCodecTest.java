@@ -10,15 +10,19 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -176,5 +180,75 @@ class ReplicationCodecTest {
                         A,
                         B,
                         new ReplicationMessage.Deltas(1, List.of(new ReplicationMessage.ShardDelta(0, two.whole()))))));
+    }
+
+    static Stream<Named<Delta>> damagedWrites() {
+        Key timeToLive = HiddenKeys.timeToLive("k");
+        Key stamp = HiddenKeys.expiryStamp("k");
+        return Stream.of(
+                Named.of("a time to live without a value", write(timeToLive, longs(1))),
+                Named.of("a negative time to live", write(timeToLive, longs(1, -1))),
+                Named.of("a time to live below a second", write(timeToLive, longs(1, 999))),
+                Named.of("a huge time to live", write(timeToLive, longs(1, Long.MAX_VALUE))),
+                Named.of("a stamp without a hash", write(stamp, longs(1))),
+                Named.of("a stamp with a negative time", write(stamp, longs(-1, 1))),
+                Named.of("a field of a map without a name", write(new Key(Key.DIVIDER + "k", Key.Type.SET), longs(1))),
+                Named.of("a reset of sequence number 0", resetOf(0)),
+                Named.of("a reset of a huge sequence number", resetOf(Long.MAX_VALUE)),
+                Named.of("a takeover at sequence number 0", takeover(0, 1)),
+                Named.of("a takeover of sequence number 0", takeover(1, 0)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("damagedWrites")
+    void a_write_that_could_not_be_read_after_the_join_is_a_malformed_frame(Delta delta) {
+        assertThat(receive(delta)).isInstanceOf(ReplicatorActor.MalformedFrame.class);
+    }
+
+    @Test
+    void writes_at_the_limits_of_their_ranges_are_accepted() {
+        Key timeToLive = HiddenKeys.timeToLive("k");
+
+        assertThat(List.of(
+                        write(timeToLive, longs(1, 0)),
+                        write(timeToLive, longs(1, 1000)),
+                        write(timeToLive, longs(1, Duration.ofDays(3650).toMillis())),
+                        write(HiddenKeys.expiryStamp("k"), longs(0, -1)),
+                        write(HiddenKeys.HAND_OVERS, new byte[] {99}),
+                        resetOf(1),
+                        takeover(1, 1)))
+                .allSatisfy(delta -> assertThat(receive(delta)).isInstanceOf(Envelope.class));
+    }
+
+    private static Object receive(Delta delta) {
+        ReplicationMessage.ShardDelta part =
+                new ReplicationMessage.ShardDelta(delta.writes().get(0).key().shard(), delta);
+        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.Deltas(1, List.of(part))));
+        return new ReplicatorSerializer().fromBinary(frame, "e");
+    }
+
+    private static Delta write(Key key, byte[] content) {
+        return Shard.EMPTY.written(A, key, content, CausalContext.EMPTY);
+    }
+
+    private static byte[] longs(long... values) {
+        ByteBuffer bytes = ByteBuffer.allocate(values.length * Long.BYTES);
+        Arrays.stream(values).forEach(bytes::putLong);
+        return bytes.array();
+    }
+
+    private static Delta resetOf(long observedSequence) {
+        FrameWriter reset = new FrameWriter(1).writeVarint(2).writeVarint(1);
+        reset.writeFixed64(B).writeVarint(observedSequence).writeZigzag(5);
+        return write(Handles.counter("k"), reset.toBytes());
+    }
+
+    private static Delta takeover(long takeoverSequence, long lastSequence) {
+        FrameWriter total = new FrameWriter(1).writeVarint(1).writeZigzag(5);
+        total.writeVarint(1).writeZigzag(0); // The baseline of the total.
+        total.writeVarint(1).writeFixed64(B).writeVarint(takeoverSequence);
+        total.writeVarint(1).writeZigzag(0); // The baseline of the takeover.
+        total.writeVarint(lastSequence).writeZigzag(5);
+        return write(Handles.counter("k"), total.toBytes());
     }
 }
