@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
@@ -24,7 +25,7 @@ record ExpiryStamp(long millis, long hash) {
                 : value.hash();
     }
 
-    /** Returns the stamps of a key. There are several if nodes have written them concurrently. */
+    /** Returns the stamps of a key. There are several if nodes have written them concurrently, or a clock was set back. */
     static List<ExpiryStamp> readAll(Shard shard, String name) {
         List<ExpiryStamp> stamps = new ArrayList<>(1);
         shard.key(HiddenKeys.expiryStamp(name)).forEachContent(content -> {
@@ -37,11 +38,16 @@ record ExpiryStamp(long millis, long hash) {
     /** Returns the delta that replaces the stamps of a key with this one. */
     Delta written(Shard shard, long replica, String name) {
         Key key = HiddenKeys.expiryStamp(name);
-        byte[] content = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(millis)
-                .putLong(hash)
-                .array();
-        return shard.written(replica, key, content, shard.key(key).dots());
+        return shard.written(replica, key, encode(), shard.key(key).dots());
+    }
+
+    /** Returns the delta that adds this stamp to those of a key. */
+    Delta added(Shard shard, long replica, String name) {
+        return shard.written(replica, HiddenKeys.expiryStamp(name), encode(), CausalContext.EMPTY);
+    }
+
+    private byte[] encode() {
+        return ByteBuffer.allocate(2 * Long.BYTES).putLong(millis).putLong(hash).array();
     }
 
     /**

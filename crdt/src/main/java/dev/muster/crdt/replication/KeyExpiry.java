@@ -25,6 +25,9 @@ import java.util.function.Function;
  * write. Stamps are replicated and stored with their keys, so the next member continues from them. The deletion is an
  * ordinary one, which concurrent writes survive.
  *
+ * <p>A stamp from the future is ignored, and a current one is added to it. The former is not removed, because it may be
+ * this member's clock that is wrong. Correcting that clock would then make the key look older than it is.
+ *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class KeyExpiry {
@@ -119,12 +122,17 @@ final class KeyExpiry {
                 + values.stream()
                         .mapToLong(value -> ExpiryStamp.hashOf(shard, value))
                         .sum();
-        OptionalLong sinceMillis = ExpiryStamp.readAll(shard, name).stream()
+        List<ExpiryStamp> matching = ExpiryStamp.readAll(shard, name).stream()
                 .filter(stamp -> stamp.hash() == hash)
+                .toList();
+        OptionalLong sinceMillis = matching.stream()
                 .mapToLong(ExpiryStamp::millis)
+                .filter(stampMillis -> stampMillis <= nowMillis)
                 .max();
-        if (sinceMillis.isEmpty()) {
+        if (matching.isEmpty()) {
             writeStamp(name, new ExpiryStamp(nowMillis, hash));
+        } else if (sinceMillis.isEmpty()) {
+            write(stamps.key(), current -> new ExpiryStamp(nowMillis, hash).added(current, replica, name));
         } else if (nowMillis - sinceMillis.getAsLong() < millis) {
             return;
         } else if (ownTime != null && !values.isEmpty()) {

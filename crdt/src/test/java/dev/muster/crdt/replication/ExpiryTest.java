@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.crdt.AWSet;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
+import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.MembershipEvent;
@@ -162,5 +163,56 @@ class ExpiryTest {
     private static long usedBytes() {
         ManagementFactory.getMemoryMXBean().gc();
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    }
+
+    @Test
+    void a_key_that_was_stamped_by_a_clock_that_was_ahead_expires_on_time_after_the_correction() {
+        Scanner scanner = new Scanner();
+        scanner.scanFor(2, Duration.ofHours(1));
+
+        scanner.scanFor(15, Duration.ZERO);
+        assertThat(scanner.value()).isEqualTo(3);
+        scanner.scanFor(1, Duration.ZERO);
+        assertThat(scanner.value()).isZero();
+    }
+
+    @Test
+    void a_clock_that_is_behind_for_a_while_does_not_make_a_key_expire_early() {
+        Scanner scanner = new Scanner();
+        scanner.scanFor(2, Duration.ZERO);
+        scanner.scanFor(3, Duration.ofHours(-1));
+
+        scanner.scanFor(10, Duration.ZERO);
+        assertThat(scanner.value()).isEqualTo(3);
+        scanner.scanFor(1, Duration.ZERO);
+        assertThat(scanner.value()).isZero();
+    }
+
+    /** A single node with a counter that has a time to live of 15 seconds. */
+    private static final class Scanner {
+        private long nowNanos;
+        private long wallMillis = 1_700_000_000_000L;
+        private long clockErrorMillis;
+        private final CrdtStore store = new CrdtStore(1, new HybridClock(60_000), () -> wallMillis + clockErrorMillis);
+        private final KeyExpiry expiry = new KeyExpiry(1, store);
+
+        Scanner() {
+            store.counterSlot(COUNTER).add(3);
+            store.flushCounters();
+            store.setTimeToLive(COUNTER, 15_000);
+        }
+
+        void scanFor(int seconds, Duration clockError) {
+            clockErrorMillis = clockError.toMillis();
+            for (int second = 0; second < seconds; second++) {
+                nowNanos += SECOND;
+                wallMillis += 1000;
+                expiry.tick(nowNanos);
+            }
+        }
+
+        long value() {
+            return store.counterSlot(COUNTER).value();
+        }
     }
 }
