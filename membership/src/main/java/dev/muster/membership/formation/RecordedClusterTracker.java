@@ -43,6 +43,7 @@ final class RecordedClusterTracker {
     private boolean isChallengeConclusive;
     private boolean haveAllExited;
     private boolean showsLife;
+    private boolean usesStoreDiscovery;
     private long allExitedSinceNanos;
     private boolean isRecordCopied;
     private long lastRevision;
@@ -181,6 +182,7 @@ final class RecordedClusterTracker {
 
     /** Recomputes which recorded voters are gone, and whether an unanswered challenge would be conclusive. */
     void updateGoneVoters(long nowNanos, FormationView view, StrangerFilter strangers, ContactSource source) {
+        usesStoreDiscovery = source instanceof ContactSource.Store;
         ClusterRecord record = lastRecord;
         if (record == null) {
             return;
@@ -297,6 +299,10 @@ final class RecordedClusterTracker {
             return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
                     + "muster.host and muster.seeds. If it has crashed, close other programs that use the store and "
                     + "start again, or run: ./muster ctl cluster without";
+        } else if ((challenge.wasAnswered() || showsLife) && usesStoreDiscovery) {
+            return "it is running at " + voters + ", and this node joins it as soon as one of those members answers. "
+                    + "If this lasts, check that they and this node reach each other at their muster.host addresses, "
+                    + "and have the same TLS settings";
         } else if (challenge.wasAnswered() || showsLife) {
             return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
                     + "set muster.discovery.method to store on all nodes, or set muster.host and muster.seeds, and "

@@ -29,6 +29,7 @@ class RecordedClusterTrackerTest {
     private final StrangerFilter strangers = new StrangerFilter();
     private ClusterRecord stored = ClusterRecord.NONE;
     private VoterEvidence evidence = NO_EVIDENCE;
+    private ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint())));
     private boolean isClusterAlive;
     private long nowNanos;
 
@@ -81,6 +82,18 @@ class RecordedClusterTrackerTest {
 
         assertThat(becomesReplaceableWithin(120)).isFalse();
         assertThat(tracker.findBlockingReason(nowNanos)).contains("it is running at [a:1]", "muster.seeds");
+    }
+
+    @Test
+    void a_node_with_store_discovery_is_not_advised_to_enable_it() {
+        source = new ContactSource.Store();
+        store(true, B);
+        isClusterAlive = true;
+
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+        assertThat(tracker.findBlockingReason(nowNanos))
+                .contains("it is running at [b:1]", "joins it as soon as")
+                .doesNotContain("muster.discovery.method", "muster.seeds");
     }
 
     @Test
@@ -172,7 +185,6 @@ class RecordedClusterTrackerTest {
 
     /** Reads the record once per second, and performs the challenges and the answers. */
     private boolean becomesReplaceableWithin(int seconds) {
-        ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint())));
         for (int second = 0; second < seconds; second++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);
             tracker.onRecordReceived(nowNanos, stored, evidence);
