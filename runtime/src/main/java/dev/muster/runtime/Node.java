@@ -42,6 +42,7 @@ import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.schedule.Schedule;
 import dev.muster.runtime.schedule.Schedules;
 import dev.muster.runtime.schedule.Singleton;
+import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.startup.NodeStartup;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.timeline.Timeline;
@@ -1154,11 +1155,16 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * Starts the node and blocks until it has joined or formed a cluster and is up. Before it joins, the node
          * validates its settings and checks its ports, TLS files and store.
          *
+         * <p>If the node is downed later, it logs a warning and stops for good, but its process keeps running. See
+         * {@link #startOrExit}.
+         *
          * @return the running node, which the caller must {@linkplain Node#close close}
          * @throws StartFailure if the node cannot start; everything that was opened has been closed again
          */
         public Node start() {
-            return NodeStartup.start(declarations(), Node::new);
+            Node node = NodeStartup.start(declarations(), Node::new);
+            NodeShutdown.warnWhenDowned(node.system());
+            return node;
         }
 
         /**

@@ -2,6 +2,7 @@ package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -52,6 +53,29 @@ public final class NodeShutdown {
     /** Returns whether the first step has begun, either through {@link #close} or because the JVM is exiting. */
     public boolean hasBegun() {
         return preShutdownHooks.isClosing();
+    }
+
+    /** Logs a warning when the node is downed. Call this for a node whose process keeps running after that. */
+    public static void warnWhenDowned(ActorSystem<?> system) {
+        CompletionStage<Void> unused = whenShutdownBegins(system).thenAccept(reason -> {
+            if (reason.equals(CoordinatedShutdown.clusterDowningReason())) {
+                LOG.warn("This node was downed. It serves nothing any more, and never rejoins its cluster. Restart its "
+                        + "process, or use startOrExit() under a supervisor that does so.");
+            }
+        });
+    }
+
+    /** Returns a future that completes with the reason for the coordinated shutdown as soon as that has begun. */
+    static CompletableFuture<CoordinatedShutdown.Reason> whenShutdownBegins(ActorSystem<?> system) {
+        CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+        CompletableFuture<CoordinatedShutdown.Reason> reason = new CompletableFuture<>();
+        shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-shutdown-reason", () -> {
+            shutdown.getShutdownReason().ifPresent(reason::complete);
+            return CompletableFuture.completedFuture(Done.done());
+        });
+        // The shutdown may already have begun, in which case the task never runs.
+        shutdown.getShutdownReason().ifPresent(reason::complete);
+        return reason;
     }
 
     /**

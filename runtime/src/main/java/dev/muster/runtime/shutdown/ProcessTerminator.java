@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -36,16 +35,7 @@ public final class ProcessTerminator {
             Supplier<List<Decision>> decisions,
             LostWritesGuard lostWrites,
             BooleanSupplier isCloseRequested) {
-        CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-        CompletableFuture<CoordinatedShutdown.Reason> shutdownReason = new CompletableFuture<>();
-        shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-process-end", () -> {
-            shutdown.getShutdownReason().ifPresent(shutdownReason::complete);
-            return CompletableFuture.completedFuture(Done.done());
-        });
-        shutdown.getShutdownReason()
-                .ifPresent(
-                        shutdownReason
-                                ::complete); // the shutdown may already have begun, in which case the task never runs
+        CompletableFuture<CoordinatedShutdown.Reason> shutdownReason = NodeShutdown.whenShutdownBegins(system);
         NodeDrain drain = NodeDrain.of(system);
         Runnable exitTask = () -> {
             CoordinatedShutdown.Reason reason = shutdownReason.join();
