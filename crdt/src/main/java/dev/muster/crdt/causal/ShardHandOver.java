@@ -8,7 +8,8 @@ import java.util.function.Predicate;
  * The writes to one shard that a stopped node hands over.
  *
  * @param dots the dots of its unacknowledged writes, including those that it has replaced since
- * @param delta those writes and removals, without the totals and accounts of counters
+ * @param delta those writes and removals, without the totals and accounts of counters, and with the times to live of
+ *     the keys that it wrote
  * @param removed the dots that it removed, if it has no record of the removal
  * @param counters the history of each total and account that it changed
  */
@@ -20,7 +21,10 @@ public record ShardHandOver(CausalContext dots, Delta delta, CausalContext remov
 
     /** Returns the number of values that it writes or removes. */
     public int writeCount() {
-        return Math.max(delta.writes().size(), delta.replacements().size()) + removed.runCount() + counters.size();
+        int ownWrites = (int) delta.writes().stream()
+                .filter(write -> dots.contains(write.dot()))
+                .count();
+        return Math.max(ownWrites, delta.replacements().size()) + removed.runCount() + counters.size();
     }
 
     /** Returns a copy that writes only the given keys. It keeps all removals, because they name no key. */

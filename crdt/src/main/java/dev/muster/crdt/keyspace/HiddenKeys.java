@@ -37,6 +37,11 @@ public final class HiddenKeys {
         return isExpiry(key) || key.equals(HAND_OVERS);
     }
 
+    /** Returns whether the key holds a value that the time to live of its top-level name applies to. */
+    public static boolean isExpiringValue(Key key) {
+        return key.type() != Key.Type.PRESENCE && key.type() != Key.Type.BOUNDED_COUNTER && !isHidden(key);
+    }
+
     /** Returns whether a top-level name leaves room for the names of its hidden keys. */
     public static boolean canExpire(String name) {
         return name.getBytes(StandardCharsets.UTF_8).length < CrdtStore.MAX_KEY_BYTES;

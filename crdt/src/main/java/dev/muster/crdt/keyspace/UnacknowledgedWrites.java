@@ -3,6 +3,7 @@ package dev.muster.crdt.keyspace;
 import dev.muster.crdt.PNCounter;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Replacement;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -127,7 +129,10 @@ public final class UnacknowledgedWrites {
         return shard.context().by(replica).subtract(acknowledged);
     }
 
-    /** Returns the unacknowledged writes, except for presence sessions, which end with their node. */
+    /**
+     * Returns the unacknowledged writes and the times to live of their keys. It omits presence sessions, which end with
+     * their node.
+     */
     ShardHandOver toHandOver(Shard shard) {
         CausalContext dots = dotsIn(shard);
         Delta all = shard.delta(dots, Integer.MAX_VALUE);
@@ -142,9 +147,19 @@ public final class UnacknowledgedWrites {
                         .map(WriteHistory::new)
                         .filter(history -> shard.findWrite(history.last().dot()) != null)
                         .toList();
+        SortedMap<Dot, Write> writes = new TreeMap<>();
+        all.writes().stream().filter(isLeftOut.negate()).forEach(write -> writes.put(write.dot(), write));
+        // A key may expire before the hand-over is merged, and then needs its time to live again.
+        for (Write write : all.writes()) {
+            Write timeToLive =
+                    shard.key(HiddenKeys.timeToLive(write.key().topLevelName())).last();
+            if (timeToLive != null && HiddenKeys.isExpiringValue(write.key())) {
+                writes.put(timeToLive.dot(), timeToLive);
+            }
+        }
         return new ShardHandOver(
                 dots,
-                new Delta(all.writes().stream().filter(isLeftOut.negate()).toList(), records, CausalContext.EMPTY),
+                new Delta(List.copyOf(writes.values()), records, CausalContext.EMPTY),
                 removedWithoutRecord,
                 live);
     }

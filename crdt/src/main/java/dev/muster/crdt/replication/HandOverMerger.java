@@ -102,6 +102,10 @@ final class HandOverMerger {
             keyspace.join(
                     shardNumber, new Delta(part.delta().writes(), part.delta().replacements(), dead));
             keyspace.write(shardNumber, current -> current.removed(self, part.missingRemovals(current)));
+            keyspace.write(
+                    shardNumber,
+                    current -> KeyExpiry.restoredTimesToLive(
+                            shard, current, self, part.delta().writes()));
             onMerged.accept(shardNumber, keyspace.shard(shardNumber).context().subtract(before));
         });
         reports.add(new HandOverReport(handOver.replica(), handOver.writeCount(), List.copyOf(incomplete)));

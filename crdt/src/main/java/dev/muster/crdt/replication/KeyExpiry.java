@@ -1,6 +1,7 @@
 package dev.muster.crdt.replication;
 
 import dev.muster.crdt.PNCounter;
+import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
@@ -147,11 +148,39 @@ final class KeyExpiry {
     }
 
     private static boolean canExpire(Shard shard, DotStore writes) {
-        Key.Type type = writes.key().type();
-        return type != Key.Type.PRESENCE
-                && type != Key.Type.BOUNDED_COUNTER
-                && !HiddenKeys.isHidden(writes.key())
-                && !(type.isCounter() && new PNCounter(shard, writes).isEmpty());
+        return HiddenKeys.isExpiringValue(writes.key())
+                && !(writes.key().type().isCounter() && new PNCounter(shard, writes).isEmpty());
+    }
+
+    /**
+     * Returns the delta that writes the times to live of a hand-over again, for the keys that it has brought back after
+     * they had expired or were deleted. A key that was created again meanwhile keeps its own time to live, or none.
+     *
+     * @param before the shard before the hand-over was merged
+     * @param merged the shard after that
+     */
+    static Delta restoredTimesToLive(Shard before, Shard merged, long replica, List<Write> handedOver) {
+        List<Function<Shard, Delta>> restorations = new ArrayList<>();
+        for (Write write : handedOver) {
+            String name = write.key().topLevelName();
+            if (write.key().equals(HiddenKeys.timeToLive(name))
+                    && merged.key(write.key()).isEmpty()
+                    && !hasExpiringValue(before, name)
+                    && hasExpiringValue(merged, name)) {
+                restorations.add(shard -> shard.written(replica, write.key(), write.content(), CausalContext.EMPTY));
+            }
+        }
+        return merged.together(restorations);
+    }
+
+    private static boolean hasExpiringValue(Shard shard, String name) {
+        boolean[] isFound = {false};
+        shard.forEachKeyFrom(new Key(name, LOWEST_KEY.type()), writes -> {
+            boolean hasName = writes.key().topLevelName().equals(name);
+            isFound[0] = hasName && canExpire(shard, writes);
+            return hasName && !isFound[0];
+        });
+        return isFound[0];
     }
 
     private void writeStamp(String name, ExpiryStamp stamp) {

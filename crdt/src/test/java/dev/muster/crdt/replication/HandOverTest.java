@@ -20,6 +20,7 @@ import dev.muster.crdt.causal.WriteHistory;
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
 import java.time.Duration;
@@ -215,5 +216,69 @@ class HandOverTest {
 
         assertThat(HandOver.fromChunks(handOver.toChunks(), problems::add)).isEmpty();
         assertThat(problems).hasSize(1);
+    }
+
+    @Test
+    void values_that_expired_while_their_writer_was_cut_off_expire_again_after_the_hand_over() {
+        HandOver handOver = writeWhileTheKeysExpire();
+
+        deliver(handOver);
+        assertThat(cluster.node(1).store.counterSlot(DurableSchedule.COUNTER).value())
+                .isEqualTo(2);
+        assertThat(set(cluster.node(1), SET).size()).isEqualTo(1);
+        cluster.runFor(20 * SECOND);
+
+        assertThat(cluster.node(1).store.counterSlot(DurableSchedule.COUNTER).value())
+                .isZero();
+        assertThat(set(cluster.node(1), SET).size()).isZero();
+    }
+
+    @Test
+    void a_hand_over_does_not_make_a_key_expire_that_was_created_again_without_a_time_to_live() {
+        HandOver handOver = writeWhileTheKeysExpire();
+        add(cluster.node(1), SET, 3);
+
+        deliver(handOver);
+        cluster.runFor(40 * SECOND);
+
+        assertThat(set(cluster.node(1), SET).size()).isEqualTo(2);
+    }
+
+    @Test
+    void a_hand_over_keeps_a_time_to_live_that_was_set_meanwhile() {
+        HandOver handOver = writeWhileTheKeysExpire();
+        cluster.node(1).store.setTimeToLive(SET, 0);
+
+        deliver(handOver);
+        cluster.runFor(40 * SECOND);
+
+        assertThat(set(cluster.node(1), SET).size()).isEqualTo(1);
+    }
+
+    @Test
+    void a_hand_over_does_not_count_the_times_to_live_that_it_only_repeats() {
+        assertThat(writeWhileTheKeysExpire().writeCount()).isEqualTo(2);
+    }
+
+    /** Returns a hand-over with a write to a counter and one to a set, which have both expired after 20 seconds. */
+    private HandOver writeWhileTheKeysExpire() {
+        List<Key> keys = List.of(DurableSchedule.COUNTER, SET);
+        cluster.node(2).store.counterSlot(DurableSchedule.COUNTER).add(5);
+        cluster.node(2).store.setTimeToLive(DurableSchedule.COUNTER, 20_000);
+        add(cluster.node(0), SET, 1);
+        cluster.node(0).store.setTimeToLive(SET, 20_000);
+        cluster.runFor(10 * SECOND);
+        cluster.isolate(2);
+        cluster.node(2).store.counterSlot(DurableSchedule.COUNTER).add(2);
+        add(cluster.node(2), SET, 2);
+        HandOver handOver = stop(2);
+        cluster.runFor(30 * SECOND);
+        assertThat(keys)
+                .allMatch(key -> cluster.node(1)
+                        .store
+                        .shard(key.shard())
+                        .key(HiddenKeys.timeToLive(key.name()))
+                        .isEmpty());
+        return handOver;
     }
 }
