@@ -76,11 +76,11 @@ final class QuorumRequests {
         }
 
         /**
-         * Schedules context queries to a non-peer, which receives the writes through relays and sends no
-         * acknowledgments to this node.
+         * Schedules context queries to a neighbor that has not acknowledged the writes in time. It may have received
+         * them from another member, as a new node or a non-peer does.
          */
         void scheduleQueries(Neighbor neighbor) {
-            for (int shard = 0; !neighbor.isPeer && shard < localWrites.size(); shard++) {
+            for (int shard = 0; shard < localWrites.size(); shard++) {
                 if (!localWrites.get(shard).leq(neighbor.queue.seenDots(shard))) {
                     neighbor.reports.shardsToQuery.set(shard);
                 }
