@@ -286,8 +286,9 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     /** Works like {@link #received}, but fails only when no data has arrived for the given time. */
     @Internal
     public CompletionStage<Void> receivedUnlessStalled(Duration timeout) {
+        Duration capped = timeout.compareTo(MAX_TIMEOUT) < 0 ? timeout : MAX_TIMEOUT;
         return sendRequest(
-                promise -> new ReplicatorActor.Transfer(DataTransfers.Goal.JOINED, timeout, promise), MAX_TIMEOUT);
+                promise -> new ReplicatorActor.Transfer(DataTransfers.Goal.JOINED, capped, promise), MAX_TIMEOUT);
     }
 
     /**
