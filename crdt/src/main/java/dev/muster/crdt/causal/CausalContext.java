@@ -70,7 +70,14 @@ public final class CausalContext {
         }
 
         public Builder add(CausalContext context) {
-            context.forEachRun(this::add);
+            for (int index = 0; index < context.replicas.length; index++) {
+                IntervalCollector collector =
+                        collected.computeIfAbsent(context.replicas[index], r -> new IntervalCollector());
+                long[] runs = context.runs[index];
+                for (int i = 0; i < runs.length; i += 2) {
+                    collector.add(runs[i], runs[i + 1]);
+                }
+            }
             return this;
         }
 

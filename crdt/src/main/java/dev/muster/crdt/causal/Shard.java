@@ -320,13 +320,20 @@ public final class Shard {
             Function<T, Dot> dot,
             Predicate<? super T> visitor) {
         boolean[] isStopped = {tree.isEmpty()};
+        // The first item after the last run that was searched. Runs that end before it need no search.
+        Dot[] next = {new Dot(Long.MIN_VALUE, 1)};
         dots.forEachRun((replica, first, last) -> {
-            if (!isStopped[0]) {
+            boolean isBeforeNext =
+                    replica < next[0].replica() || (replica == next[0].replica() && last < next[0].sequence());
+            if (!isStopped[0] && !isBeforeNext) {
+                isStopped[0] = true; // Unless an item follows the run.
                 tree.forEachFrom(searchKey.apply(new Dot(replica, first)), item -> {
-                    Dot at = dot.apply(item);
-                    boolean isInside = at.replica() == replica && at.sequence() <= last;
-                    isStopped[0] = isInside && !visitor.test(item);
-                    return isInside && !isStopped[0];
+                    next[0] = dot.apply(item);
+                    if (next[0].replica() == replica && next[0].sequence() <= last) {
+                        return visitor.test(item);
+                    }
+                    isStopped[0] = false;
+                    return false;
                 });
             }
         });

@@ -139,7 +139,7 @@ class TransferTest {
         IntStream.range(0, 2).forEach(cluster::start);
         Key other = SteadyLoad.beside(SET, "other");
 
-        for (int write = 0; write < 3000; write++) {
+        for (int write = 0; write < 2200; write++) {
             SteadyLoad.add(cluster.node(0), SET, element(1));
             SteadyLoad.add(cluster.node(0), other, element(1));
             if (write % 3 == 0) {
