@@ -91,6 +91,25 @@ class ReleasedStoresTest {
         }
     }
 
+    @Nested
+    class SqliteOfD7d4f6ee extends WithSchedules {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("d7d4f6ee-sqlite.zip", directory));
+            return StoreWriter.sqliteUrl(directory);
+        }
+    }
+
+    @Nested
+    class PostgresqlOfD7d4f6ee extends WithSchedules {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            String url = restore("d7d4f6ee-postgresql.dump", directory);
+            builder.postgresql(url);
+            return url;
+        }
+    }
+
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     abstract static class WithEntities {
         final EntityContent entities = new EntityContent();
@@ -248,6 +267,7 @@ class ReleasedStoresTest {
     }
 
     abstract static class WithViews extends WithGraphs {
+        StoreDatabase database;
         private ViewContent views;
         private long secretsAtStart;
 
@@ -256,7 +276,8 @@ class ReleasedStoresTest {
 
         @Override
         void useStore(Node.Builder builder, Path directory) throws IOException {
-            views = new ViewContent(true, openStore(builder, directory));
+            database = new StoreDatabase(openStore(builder, directory));
+            views = new ViewContent(true, database);
             secretsAtStart = views.countSecrets();
             views.register(builder);
         }
@@ -294,6 +315,59 @@ class ReleasedStoresTest {
                                     ask(node, Mailing.class, id, Mailing.end()).phase())
                             .isEqualTo(WorkflowStatus.Phase.DONE));
             assertThat(views.mailed).containsExactlyInAnyOrderElementsOf(ViewContent.MAILINGS);
+        }
+    }
+
+    abstract static class WithSchedules extends WithViews {
+        private ScheduleContent schedules;
+        private HandOverContent handOvers;
+        private long chunksAtStart;
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            schedules = new ScheduleContent(database);
+            schedules.register(builder);
+            new ExpiryContent(database).register(builder);
+            handOvers = new HandOverContent(database);
+            handOvers.register(builder);
+            chunksAtStart = handOvers.countChunks();
+        }
+
+        /** A schedule without stored progress would wait for its next occurrence. */
+        @Test
+        void a_schedule_makes_up_for_its_missed_occurrences() {
+            await().atMost(PATIENCE).until(() -> schedules.rings.get() > 0);
+        }
+
+        @Test
+        void a_key_expires_by_its_prefix_from_its_stored_stamp() {
+            await().atMost(PATIENCE).until(() -> ExpiryContent.cart(node).size() == 0);
+        }
+
+        @Test
+        void a_key_expires_by_its_stored_time_to_live() {
+            await().atMost(PATIENCE).until(() -> ExpiryContent.offer(node).value() == 0);
+        }
+
+        @Test
+        void an_exempt_key_outlives_a_later_one_of_its_prefix() {
+            ExpiryContent.briefCounter(node, "later").increment();
+
+            await().atMost(PATIENCE)
+                    .until(() -> ExpiryContent.briefCounter(node, "later").value() == 0);
+
+            assertThat(ExpiryContent.briefCounter(node, "exempt").value()).isEqualTo(3);
+        }
+
+        @Test
+        void a_hand_over_is_merged_once_and_then_deleted() {
+            assertThat(chunksAtStart).isPositive();
+
+            await().atMost(PATIENCE).until(() -> handOvers.countChunks() == 0);
+
+            assertThat(HandOverContent.sales(node).value()).isEqualTo(7);
+            assertThat(HandOverContent.guests(node).values()).containsExactlyInAnyOrder("stayed", "arrived");
         }
     }
 

@@ -35,6 +35,7 @@ final class StoreWriter {
     }
 
     private static List<StoreContent> contentsOf(String commit, String jdbcUrl) {
+        StoreDatabase database = new StoreDatabase(jdbcUrl);
         return switch (commit) {
             case "9d59e53" -> List.of(new EntityContent());
             case "fa4e619f" -> List.of(new EntityContent(), new WorkContent(false));
@@ -44,7 +45,17 @@ final class StoreWriter {
                         new EntityContent(),
                         new WorkContent(false),
                         new GraphContent(false),
-                        new ViewContent(false, jdbcUrl));
+                        new ViewContent(false, database));
+            // The view's content comes last, because its calls keep leaving the queue until the node stops.
+            case "d7d4f6ee" ->
+                List.of(
+                        new EntityContent(),
+                        new WorkContent(false),
+                        new GraphContent(false),
+                        new ScheduleContent(database),
+                        new ExpiryContent(database),
+                        new HandOverContent(database),
+                        new ViewContent(false, database));
             default -> throw new IllegalArgumentException("commit must be a released one, was " + commit);
         };
     }

@@ -15,11 +15,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WriteFailed;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -50,12 +45,12 @@ final class ViewContent implements StoreContent {
 
     final List<String> mailed = new CopyOnWriteArrayList<>();
     private final boolean isGateOpen;
-    private final String jdbcUrl;
+    private final StoreDatabase database;
     private final View<Diary.Row> diaries;
 
-    ViewContent(boolean isGateOpen, String jdbcUrl) {
+    ViewContent(boolean isGateOpen, StoreDatabase database) {
         this.isGateOpen = isGateOpen;
-        this.jdbcUrl = jdbcUrl;
+        this.database = database;
         this.diaries = View.ofEvents(
                         "diaries",
                         Diary.class,
@@ -112,7 +107,7 @@ final class ViewContent implements StoreContent {
     }
 
     @Override
-    public void write(Node node) throws SQLException {
+    public void write(Node node) {
         ask(node, Diary.class, "kept", new Diary.Write("public", 2));
         ask(node, Diary.class, "continued", new Diary.Write("public", 3));
         for (int written = 0; written < SECRETS; written += 500) {
@@ -122,7 +117,7 @@ final class ViewContent implements StoreContent {
                 .ignoreExceptions()
                 .until(() -> node.view(diaries).count().toCompletableFuture().join() == 3);
 
-        execute(isSqlite() ? SQLITE_INTERRUPTION : POSTGRESQL_INTERRUPTION);
+        database.execute(SQLITE_INTERRUPTION, POSTGRESQL_INTERRUPTION);
         assertThatThrownBy(() -> ask(node, Diary.class, "erased", new Diary.Erase()))
                 .hasCauseInstanceOf(WriteFailed.class);
         assertThat(unfinishedErasures(node)).hasSize(1);
@@ -134,8 +129,8 @@ final class ViewContent implements StoreContent {
     }
 
     @Override
-    public void cleanUp() throws SQLException {
-        execute(isSqlite() ? "DROP TRIGGER interrupt" : "DROP FUNCTION public.interrupt CASCADE");
+    public void cleanUp() {
+        database.execute("DROP TRIGGER interrupt", "DROP FUNCTION public.interrupt CASCADE");
         assertThat(mailed).as("the calls that did not wait").hasSizeLessThan(MAILINGS.size() / 2);
     }
 
@@ -152,26 +147,8 @@ final class ViewContent implements StoreContent {
 
     /** Returns how many events of the erased entity are still in the store. */
     long countSecrets() {
-        String sql = isSqlite()
-                ? "SELECT count(*) FROM event WHERE instr(payload, CAST('secret' AS BLOB))"
-                : "SELECT count(*) FROM muster.event e WHERE strpos(e::text, encode('secret', 'hex')) > 0";
-        try (Connection connection = DriverManager.getConnection(jdbcUrl);
-                Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(sql)) {
-            return row.next() ? row.getLong(1) : 0;
-        } catch (SQLException failure) {
-            throw new IllegalStateException(failure);
-        }
-    }
-
-    private boolean isSqlite() {
-        return jdbcUrl.startsWith("jdbc:sqlite:");
-    }
-
-    private void execute(String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl);
-                Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
+        return database.count(
+                "SELECT count(*) FROM event WHERE instr(payload, CAST('secret' AS BLOB))",
+                "SELECT count(*) FROM muster.event e WHERE strpos(e::text, encode('secret', 'hex')) > 0");
     }
 }
