@@ -26,8 +26,11 @@ final class FormerMuster {
     /** Also has PostgreSQL and live updates. Its nodes do not answer a challenge to the cluster record. */
     static final String WITH_POSTGRESQL = "target/releases/1e402c5a";
 
+    /** Also has views, rate limits and erasure jobs. */
+    static final String WITH_VIEWS = "target/releases/b0dbc0ff";
+
     /** The only release whose nodes can serve beside current ones. */
-    static final String PREVIOUS = "target/releases/b0dbc0ff";
+    static final String PREVIOUS = "target/releases/d7d4f6ee";
 
     private static final List<String> SOURCES = List.of(
             "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");

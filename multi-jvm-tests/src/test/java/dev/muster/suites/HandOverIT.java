@@ -67,7 +67,7 @@ class HandOverIT {
             FormerMuster.unpack(FormerMuster.PREVIOUS);
         }
 
-        /** The remaining members are old, so they take over the counters long before the hand-over arrives. */
+        /** The remaining members run the previous release, and merge a hand-over of the current one. */
         @Test
         @ClusterTest(
                 release = FormerMuster.PREVIOUS,

@@ -22,6 +22,7 @@ class TooOldReleaseIT {
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+        FormerMuster.unpack(FormerMuster.WITH_VIEWS);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -44,10 +45,16 @@ class TooOldReleaseIT {
     }
 
     @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_VIEWS)
+    void the_release_with_views_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
     @ClusterTest(
             nodes = 3,
             entities = Counter.class,
-            release = FormerMuster.WITH_POSTGRESQL,
+            release = FormerMuster.WITH_VIEWS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void a_node_joins_only_when_the_last_member_has_reached_the_previous_release(Cluster cluster) {
         Release previous = Release.of(Path.of(FormerMuster.PREVIOUS));

@@ -38,6 +38,7 @@ class UpgradeAfterCrashIT {
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+        FormerMuster.unpack(FormerMuster.WITH_VIEWS);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -67,6 +68,12 @@ class UpgradeAfterCrashIT {
 
         @Test
         default void the_store_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_VIEWS)
+        default void the_store_of_the_release_with_views_opens_at_a_new_address(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.start(Release.present()));
         }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /** Wires up the components of cluster formation and starts the {@link FormationActor}. */
 public final class FormationLauncher {
     /** Other nodes address the actor by this name, which is the same in all releases. */
-    public static final String ACTOR_NAME = "muster-formation";
+    private static final String ACTOR_NAME = "muster-formation";
 
     private FormationLauncher() {}
 

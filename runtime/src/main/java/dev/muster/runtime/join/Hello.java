@@ -11,8 +11,8 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  * retried in both cases, so these messages are not logged as dead letters.
  */
 public sealed interface Hello extends DeadLetterSuppression {
-    /** Version 1 has the same frames, but its sender may be {@linkplain UpgradeGuard too old}. */
-    int VERSION = 2;
+    /** Increases with each release, even if the frames do not change, so that {@link UpgradeGuard} can compare it. */
+    int VERSION = 3;
 
     /**
      * Requests a node's identity and settings.

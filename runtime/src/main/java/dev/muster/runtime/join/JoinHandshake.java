@@ -40,12 +40,16 @@ final class JoinHandshake {
     /** Long, because the other node looks up the marker in its store, which may be far away or busy. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
+    /** How long a join waits for the versions of members that have not responded. */
+    private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(5);
+
     private final ActorSystem system;
     private final Hello.Response localResponse;
     private final SharedJournalVerifier journalVerifier;
     private final Hello.Request request;
     private final Set<NodeId> responded = new ConcurrentSkipListSet<>();
     private final Set<NodeId> unverified = new ConcurrentSkipListSet<>();
+    private final Set<NodeId> oldNodes = new ConcurrentSkipListSet<>();
     private final SortedMap<NodeId, String> strangers = new ConcurrentSkipListMap<>();
     private final Set<NodeId> nodesWithCopy = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
@@ -67,6 +71,10 @@ final class JoinHandshake {
      *     A response that arrives later still counts.
      */
     CompletionStage<Void> sendHello(NodeId contact) {
+        return sendHello(contact, RESEND_INTERVAL);
+    }
+
+    private CompletionStage<Void> sendHello(NodeId contact, Duration maxWait) {
         if (responded.contains(contact) || strangers.containsKey(contact)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -80,7 +88,7 @@ final class JoinHandshake {
                 })
                 .toCompletableFuture()
                 .copy();
-        return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
+        return NodeThreads.of(system).completeOnTimeout(answered, null, maxWait);
     }
 
     /**
@@ -89,8 +97,8 @@ final class JoinHandshake {
      * @return a stage that always completes normally
      */
     CompletionStage<Void> checkVersion(NodeId member) {
-        return UpgradeGuard.isTooOld(system, addressOf(member)).thenAccept(isTooOld -> {
-            if (isTooOld) {
+        return sendHello(member, VERSION_TIMEOUT).thenRun(() -> {
+            if (oldNodes.contains(member)) {
                 incompatibility.complete(
                         new StartFailure(UpgradeGuard.describeTooOld("member " + member.contactPoint())));
             }
@@ -115,6 +123,9 @@ final class JoinHandshake {
                 }
                 strangers.put(contact, otherCluster.get());
                 return;
+            }
+            if (UpgradeGuard.isTooOld(remote.version())) {
+                oldNodes.add(contact);
             }
             if (!remote.protocolSummary()
                     .hash()
@@ -192,24 +203,24 @@ final class JoinHandshake {
         }
 
         private void onRequest(Hello.Request received) {
-            lookups.values().removeIf(CompletableFuture::isDone);
-            CompletableFuture<Hello.MarkerStatus> lookup = lookups.computeIfAbsent(
-                    received.marker(),
-                    marker -> journalVerifier.findMarker(marker).toCompletableFuture());
             ActorRef requester = getSender();
-            Address address = requester.path().address();
-            CompletionStage<Boolean> isTooOld = received.version() < Hello.VERSION
-                    ? UpgradeGuard.isTooOld(system, address)
-                    : CompletableFuture.completedFuture(false);
-            CompletionStage<Void> unused = isTooOld.thenAcceptBoth(lookup, (mustRefuse, status) -> {
-                if (!mustRefuse) {
-                    requester.tell(localResponse.withMarkerStatus(status), ActorRef.noSender());
-                } else if (Cluster.get(system).state().members().nonEmpty()) {
-                    // A node that has not joined stays silent, because the requester may belong to an old cluster.
-                    UpgradeGuard.logRefusal(address);
-                    requester.tell(UpgradeGuard.toRefusal(localResponse), ActorRef.noSender());
-                }
-            });
+            if (UpgradeGuard.isTooOld(received.version())) {
+                refuse(requester);
+                return;
+            }
+            lookups.values().removeIf(CompletableFuture::isDone);
+            CompletionStage<Void> unused = lookups.computeIfAbsent(
+                            received.marker(),
+                            marker -> journalVerifier.findMarker(marker).toCompletableFuture())
+                    .thenAccept(status -> requester.tell(localResponse.withMarkerStatus(status), ActorRef.noSender()));
+        }
+
+        /** A node that has not joined stays silent, because the requester may belong to an old cluster. */
+        private void refuse(ActorRef requester) {
+            if (Cluster.get(system).state().members().nonEmpty()) {
+                UpgradeGuard.logRefusal(requester.path().address());
+                requester.tell(UpgradeGuard.toRefusal(localResponse), ActorRef.noSender());
+            }
         }
     }
 }

@@ -1,64 +1,38 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.formation.FormationLauncher;
+import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.MembershipView;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.CommitNoticeActor;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.AbstractActor;
-import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.pattern.Patterns;
 import org.slf4j.Logger;
 
 /**
  * Keeps this node and nodes that are older than the previous release of Muster out of one cluster.
  *
- * <p>The previous release sends the same handshake as the one before it. It is recognized by its
- * {@link CommitNoticeActor} instead, which it starts and advertises as a role in every configuration. Before a join,
- * the {@link JoinHandshake} looks the actor up, on either side. That misses a member that does not answer, and a node
- * that joins through a member of the previous release, so the roles are checked as well: a starting node fails if an
- * old member is up, and a running node makes an old member leave.
+ * <p>Before a join, the {@link JoinHandshake} compares the version of the handshake, on either side. That misses a
+ * member that does not answer, and a node that joins through a member of the previous release, so the roles are checked
+ * as well: a starting node fails if an old member is up, and a running node makes an old member leave. The previous
+ * release is the first with {@link MemberCapabilities#CARETAKER_ROLE}, which it advertises in every configuration.
  */
 public final class UpgradeGuard extends AbstractActor {
-    /** Members of the previous release use each feature only with members that have its role. */
-    public static final List<String> ROLES = Stream.concat(
-                    Stream.of(CommitNoticeActor.ROLE),
-                    Stream.of(
-                                    "admin",
-                                    "back-pressure",
-                                    "consumer-skips",
-                                    "consumer-stripes",
-                                    "load-reports",
-                                    "narrower-readers",
-                                    "open-steps",
-                                    "store-reports",
-                                    "stored-messages",
-                                    "stored-traces",
-                                    "views",
-                                    "watches",
-                                    "workflow-graphs")
-                            .map(MembershipView.INTERNAL_ROLE_PREFIX::concat))
-            .toList();
+    /** Members of the previous release take a node that lacks these roles for one that is too old. */
+    public static final List<String> ROLES = List.of(CommitNoticeActor.ROLE);
 
     static final String NAME = "muster-upgrade-guard";
 
     private static final Logger LOG = OneLineLogger.of(UpgradeGuard.class);
-    private static final String PREVIOUS_RELEASE = "b0dbc0ff";
-    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+    private static final String PREVIOUS_RELEASE = "d7d4f6ee";
+    private static final int PREVIOUS_HELLO_VERSION = 2;
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
 
@@ -78,25 +52,13 @@ public final class UpgradeGuard extends AbstractActor {
         }
     }
 
-    /**
-     * Returns whether the node at an address is certainly too old; the stage never fails. A node that has not begun its
-     * formation may still start the actor, so it does not count.
-     */
-    static CompletionStage<Boolean> isTooOld(ActorSystem system, Address node) {
-        return hasActor(system, node, FormationLauncher.ACTOR_NAME)
-                .thenCompose(hasStarted -> hasStarted
-                        ? hasActor(system, node, CommitNoticeActor.NAME).thenApply(isFound -> !isFound)
-                        : CompletableFuture.completedFuture(false))
-                .exceptionally(noAnswer -> false);
+    /** Returns whether a node that sends this version of the {@link Hello} handshake is too old. */
+    static boolean isTooOld(int helloVersion) {
+        return helloVersion < PREVIOUS_HELLO_VERSION;
     }
 
     private static boolean isTooOld(Member member) {
-        return !member.hasRole(CommitNoticeActor.ROLE);
-    }
-
-    private static CompletionStage<Boolean> hasActor(ActorSystem system, Address node, String name) {
-        return Patterns.ask(system.actorSelection(node + "/system/" + name), new Identify(name), LOOKUP_TIMEOUT)
-                .thenApply(identity -> ((ActorIdentity) identity).getActorRef().isPresent());
+        return !member.hasRole(MemberCapabilities.CARETAKER_ROLE);
     }
 
     static String describeTooOld(String node) {

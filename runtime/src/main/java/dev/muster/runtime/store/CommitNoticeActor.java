@@ -16,11 +16,11 @@ import org.apache.pekko.cluster.MemberStatus;
 
 /** Exchanges {@link CommitNotices} with the other members. A cluster that stores no events sends nothing. */
 public final class CommitNoticeActor extends AbstractActor {
-    /** The role of every member that runs a supported release. */
+    /** The previous release makes a member leave if it lacks this role. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "commit-notices";
 
-    /** Other nodes look this name up to recognize a supported release. */
-    public static final String NAME = "muster-commit-notices";
+    /** The previous release refuses a node that has no actor of this name. */
+    private static final String NAME = "muster-commit-notices";
 
     /** A notice has no content, and Pekko serializes a string by itself. */
     private static final String NOTICE = "committed";

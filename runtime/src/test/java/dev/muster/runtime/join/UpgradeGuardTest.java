@@ -6,18 +6,20 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.CommitNoticeActor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.InvalidActorNameException;
 import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
@@ -29,10 +31,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node without the actor or the role of commit notices stands in for one that is too old. */
+/** A node with the first version of the handshake, or without the role of a caretaker, stands in for one that is too old. */
 @Tag("real-time")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final String HELLO_ACTOR = "muster-hello";
+    private static final int OLD_VERSION = 1;
+    private static final int PREVIOUS_VERSION = 2;
 
     private final Node member = builder().start();
     private @Nullable ActorSystem oldSystem;
@@ -48,13 +53,22 @@ class UpgradeGuardTest {
     @Test
     void a_node_refuses_to_join_an_old_member_and_names_both_ways_to_upgrade() {
         String address = member.self().node().address();
-        stopActor(CommitNoticeActor.NAME);
+        answerWithVersion(OLD_VERSION);
 
         assertThatThrownBy(() -> builder().seeds(address).start().close())
                 .isInstanceOf(StartFailure.class)
                 .hasMessage("member " + address + " runs a version of Muster that is too old for a rolling upgrade to"
                         + " this one; either stop all old nodes before you start this version, or first upgrade them"
-                        + " to the release b0dbc0ff");
+                        + " to the release d7d4f6ee");
+    }
+
+    @Test
+    void a_node_joins_a_member_of_the_previous_release() {
+        answerWithVersion(PREVIOUS_VERSION);
+
+        try (Node joiner = builder().seeds(member.self().node().address()).start()) {
+            assertThat(joiner.membership().members()).hasSize(2);
+        }
     }
 
     @Test
@@ -71,14 +85,12 @@ class UpgradeGuardTest {
 
     @Test
     void the_handshake_of_an_old_node_is_refused() {
-        stopActor(CommitNoticeActor.NAME);
-
-        assertThat(sendFirstVersionOfHello().clusterName()).contains("refuses this version");
+        assertThat(sendHello(OLD_VERSION).clusterName()).contains("refuses this version");
     }
 
     @Test
     void the_handshake_of_the_previous_release_is_accepted() {
-        assertThat(sendFirstVersionOfHello().clusterName()).isEqualTo("guarded");
+        assertThat(sendHello(PREVIOUS_VERSION).clusterName()).isEqualTo("guarded");
     }
 
     @Test
@@ -109,35 +121,11 @@ class UpgradeGuardTest {
     }
 
     @Test
-    void a_node_that_is_still_starting_is_not_taken_for_an_old_one() {
-        stopActor(CommitNoticeActor.NAME);
-        stopActor(FormationLauncher.ACTOR_NAME);
-
-        assertThat(UpgradeGuard.isTooOld(system(), address()))
-                .succeedsWithin(PATIENCE)
-                .isEqualTo(false);
-    }
-
-    @Test
-    void a_node_advertises_every_role_that_the_previous_release_looks_for() {
+    void a_node_has_the_roles_and_the_actor_that_the_previous_release_looks_for() {
         assertThat(Cluster.get(system()).getSelfRoles())
-                .contains(
-                        "muster:admin",
-                        "muster:back-pressure",
-                        "muster:commit-notices",
-                        "muster:consumer-skips",
-                        "muster:consumer-stripes",
-                        "muster:load-reports",
-                        "muster:narrower-readers",
-                        "muster:open-steps",
-                        "muster:relays-data",
-                        "muster:store-reports",
-                        "muster:stored-messages",
-                        "muster:stored-traces",
-                        "muster:takes:16777216",
-                        "muster:views",
-                        "muster:watches",
-                        "muster:workflow-graphs");
+                .contains("muster:commit-notices", "muster:merges-hand-overs", "muster:takes:16777216");
+        assertThat(system().actorSelection("/system/muster-commit-notices").resolveOne(PATIENCE))
+                .succeedsWithin(PATIENCE);
     }
 
     private static Node.Builder builder() {
@@ -162,15 +150,49 @@ class UpgradeGuardTest {
     }
 
     /** The member sends the request to itself. */
-    private Hello.Response sendFirstVersionOfHello() {
-        return (Hello.Response)
-                Patterns.ask(system().actorSelection("/system/muster-hello"), new Hello.Request(1, ""), PATIENCE)
-                        .toCompletableFuture()
-                        .join();
+    private Hello.Response sendHello(int version) {
+        return (Hello.Response) Patterns.ask(
+                        system().actorSelection("/system/" + HELLO_ACTOR), new Hello.Request(version, ""), PATIENCE)
+                .toCompletableFuture()
+                .join();
     }
 
+    private void answerWithVersion(int version) {
+        Hello.Response own = sendHello(Hello.VERSION);
+        Hello.Response response = new Hello.Response(
+                own.clusterName(),
+                own.protocolSummary(),
+                own.shards(),
+                own.journalIdentity(),
+                version,
+                own.markerStatus(),
+                own.settings());
+        stopActor(HELLO_ACTOR);
+        Props props = Props.create(Responder.class, () -> new Responder(response));
+        // The name becomes free a moment after the actor has stopped.
+        await().atMost(PATIENCE)
+                .ignoreException(InvalidActorNameException.class)
+                .until(() -> ((ExtendedActorSystem) system()).systemActorOf(props, HELLO_ACTOR) != null);
+    }
+
+    private static final class Responder extends AbstractActor {
+        private final Hello.Response response;
+
+        Responder(Hello.Response response) {
+            this.response = response;
+        }
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder()
+                    .match(Hello.Request.class, request -> getSender().tell(response, ActorRef.noSender()))
+                    .build();
+        }
+    }
+
+    /** Joins a node that has the role of commit notices, which b0dbc0ff has too, but not that of a caretaker. */
     private Cluster joinWithoutRole() {
-        Config config = ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of()))
+        Config config = ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of(CommitNoticeActor.ROLE)))
                 .withFallback(system().settings().config());
         ActorSystem started = ActorSystem.create("muster", config);
         oldSystem = started;
