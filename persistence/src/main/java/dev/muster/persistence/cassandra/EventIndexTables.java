@@ -4,11 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
-import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexEntry;
-import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -84,8 +82,6 @@ final class EventIndexTables implements EventIndex {
     /** Returns the time to live of the rows of a second. It is null if they never expire. */
     private final @Nullable LongFunction<Duration> timeToLive;
 
-    private volatile boolean areOldTimestampsRefused;
-
     EventIndexTables(CassandraSession session) {
         this(session, null);
     }
@@ -100,20 +96,8 @@ final class EventIndexTables implements EventIndex {
         return new EventIndexTables(session, timeToLive);
     }
 
-    /** Prefers the old timestamp of a reindexed entry, because readers of earlier releases know only that form. */
     @Override
     public CompletableFuture<Boolean> addOrFail(IndexEntry entry) {
-        IndexEntry current = entry.withCurrentTimestamp();
-        if (areOldTimestampsRefused || current.equals(entry)) {
-            return insertEntry(current);
-        }
-        return insertEntry(entry)
-                .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException
-                        ? insertEntry(current).thenApply(added -> areOldTimestampsRefused = true)
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    private CompletableFuture<Boolean> insertEntry(IndexEntry entry) {
         String id = entry.persistenceId();
         return insert(
                         ADD_ENTRY,

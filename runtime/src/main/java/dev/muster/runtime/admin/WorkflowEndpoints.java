@@ -55,7 +55,7 @@ final class WorkflowEndpoints {
      * One workflow.
      *
      * @param details null if the workflow did not reply, in which case the status comes from the store
-     * @param repairs null if the workflow runs on an earlier version of Muster, or did not reply
+     * @param repairs null if the workflow did not reply
      * @param fault why there are no details
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -155,7 +155,7 @@ final class WorkflowEndpoints {
         try {
             return ask(type, id, (Request<AnyWorkflow, RepairPreview>)
                     EntityTypeAccess.get().createRepairPreview());
-        } catch (EntityException unsupported) {
+        } catch (EntityException noReply) {
             return null;
         }
     }

@@ -86,7 +86,7 @@ public final class RateLimitSetup {
                     EntityTypeAccess.get().createLimitWakeup(waiter.tag()));
         }
 
-        /** Earlier versions of Muster lack the request. */
+        /** The child stores its origin, which a release that is kept for a rollback may be unable to read. */
         @Override
         public void sendOrigin(String childId, WorkflowOrigin origin) {
             EntityRef<E> child = references.entity(type.type(), childId);

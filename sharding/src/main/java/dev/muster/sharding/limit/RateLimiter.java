@@ -77,11 +77,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             Waiter waiter,
             Rate rate,
             String permitId,
-            @Nullable WorkflowOrigin origin) implements Request<RateLimiter, Answer> {
-        Acquire withoutOrigin() {
-            return new Acquire(origin == null ? waiter : waiter.since(origin.sinceMillis()), rate, permitId, null);
-        }
-    }
+            @Nullable WorkflowOrigin origin) implements Request<RateLimiter, Answer> {}
 
     /**
      * The reply to {@link Acquire}.

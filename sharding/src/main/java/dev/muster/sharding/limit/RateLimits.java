@@ -4,7 +4,6 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.behavior.PipeCalls;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.spi.WorkflowOrigin;
@@ -102,32 +101,21 @@ public final class RateLimits {
         long sentNanos = nanoTime();
         String permitId = waiter.key() + "@" + sentNanos;
         RateLimiter.Acquire acquire = new RateLimiter.Acquire(waiter, Rate.of(limit), permitId, origin);
-        ask(limit.name(), isReadable(limit.name(), acquire) ? acquire : acquire.withoutOrigin())
-                .whenComplete((answer, failure) -> {
-                    boolean wasFailing = countersOf(limit.name()).isFailing.getAndSet(failure != null);
-                    if (failure != null) {
-                        callback.accept(onUnreachable(limit, waiter, failure, wasFailing));
-                    } else if (answer.isGranted()) {
-                        callback.accept(new Decision(
-                                new Permit(this, limit, permitId, sentNanos + answer.nanos()), SHORT_SLEEP));
-                    } else {
-                        Collector collector = new Collector(limit.name(), waiter.type());
-                        if (answer.needsCollector() && collectors.add(collector)) {
-                            collect(collector);
-                        }
-                        callback.accept(new Decision(null, Duration.ofNanos(answer.nanos())));
-                    }
-                });
-    }
-
-    /** Earlier versions of Muster refuse a request with an origin. */
-    private boolean isReadable(String limitName, RateLimiter.Acquire acquire) {
-        try {
-            OutboxTarget limiter = OutboxTarget.of(limiters.apply(limitName));
-            return limiter.isReadable(acquire.waiter().type(), limiter.encodeRequest(acquire));
-        } catch (RuntimeException unsendable) { // The ask reports it.
-            return false;
-        }
+        ask(limit.name(), acquire).whenComplete((answer, failure) -> {
+            boolean wasFailing = countersOf(limit.name()).isFailing.getAndSet(failure != null);
+            if (failure != null) {
+                callback.accept(onUnreachable(limit, waiter, failure, wasFailing));
+            } else if (answer.isGranted()) {
+                callback.accept(
+                        new Decision(new Permit(this, limit, permitId, sentNanos + answer.nanos()), SHORT_SLEEP));
+            } else {
+                Collector collector = new Collector(limit.name(), waiter.type());
+                if (answer.needsCollector() && collectors.add(collector)) {
+                    collect(collector);
+                }
+                callback.accept(new Decision(null, Duration.ofNanos(answer.nanos())));
+            }
+        });
     }
 
     /** After a failure, the next call that asks the limit starts the collector again. */

@@ -15,9 +15,9 @@ import java.util.UUID;
  *   <li>An <b>announcement</b> precedes a fenced write. Its timestamp is one day after its second, in microseconds,
  *       plus the last six digits of the writer's epoch. A stale owner therefore cannot overwrite the entry of its
  *       successor.
- * <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is the time of the original write in milliseconds.
- * If a guardrail refuses that as too old, it is an hour after its second, plus one microsecond for each second since
- * the original write.
+ *   <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is an hour after its second, plus one microsecond
+ *       for each second since the original write. Earlier releases use the time of that write in milliseconds, which a
+ *       guardrail on old timestamps refuses.
  *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write
  *       those.
  * </ul>
@@ -52,7 +52,12 @@ public record IndexEntry(
 
     public static IndexEntry ofReindexedWrite(
             long second, String persistenceId, long firstSequenceNr, long lastSequenceNr, long storedMillis) {
-        return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, storedMillis);
+        return new IndexEntry(
+                second,
+                persistenceId,
+                firstSequenceNr,
+                lastSequenceNr,
+                reindexedBase(second) + Math.max(0, second - storedMillis / 1000));
     }
 
     public static IndexEntry ofUnfencedWrite(
@@ -93,20 +98,9 @@ public record IndexEntry(
     }
 
     IndexEntry withSecond(long newSecond) {
-        long shift = originalSecond().isPresent() ? 0 : (newSecond - second) * MICROS_PER_SECOND;
+        long shift =
+                (newSecond - second) * (MICROS_PER_SECOND + (originalSecond().isPresent() ? 1 : 0));
         return new IndexEntry(newSecond, persistenceId, firstSequenceNr, lastSequenceNr, cellTimestamp + shift);
-    }
-
-    /** Returns a reindexed entry in the form that has no old timestamp, and any other entry as it is. */
-    public IndexEntry withCurrentTimestamp() {
-        return cellTimestamp >= MIN_MICROS
-                ? this
-                : new IndexEntry(
-                        second,
-                        persistenceId,
-                        firstSequenceNr,
-                        lastSequenceNr,
-                        reindexedBase(second) + Math.max(0, second - cellTimestamp / 1000));
     }
 
     /** Returns the entry for the rest of a write, after its first events have been read. */

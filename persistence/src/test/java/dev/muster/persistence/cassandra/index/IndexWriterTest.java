@@ -12,11 +12,10 @@ import org.junit.jupiter.api.Test;
 
 class IndexWriterTest {
     @Test
-    void a_reindexed_entry_with_a_current_write_time_still_knows_its_original_second() {
+    void a_reindexed_entry_has_a_current_write_time_and_still_knows_its_original_second() {
         long now = 1_800_000_000;
         IndexEntry entry = IndexEntry.ofReindexedWrite(now, "Cart|a", 1, 1, 1_500_000_000_500L)
-                .withSecond(now + 3)
-                .withCurrentTimestamp();
+                .withSecond(now + 3);
 
         assertThat(entry.cellTimestamp() / 1_000_000).isBetween(now, now + 86_399);
         assertThat(entry.originalSecond()).hasValue(1_500_000_000);
