@@ -71,6 +71,10 @@ spec:
             # The volume outlives the container, so a restarted node can prove that its predecessor has exited.
             - name: MUSTER_DOWNING_LOCK_DIRECTORY
               value: /run/muster
+            # A node that loses both its peers and its store leaves its last replicated writes here, and the restarted
+            # container delivers them.
+            - name: MUSTER_DATA
+              value: /var/lib/muster
 
             - name: MUSTER_STORE
               value: postgresql
@@ -177,6 +181,8 @@ spec:
               mountPath: /tmp
             - name: locks
               mountPath: /run/muster
+            - name: data
+              mountPath: /var/lib/muster
       volumes:
         - name: tls
           secret:
@@ -192,3 +198,7 @@ spec:
         - name: locks
           emptyDir:
             sizeLimit: 4Mi
+        # Kubernetes evicts a pod whose volume exceeds its limit, so allow as much as the container has memory.
+        - name: data
+          emptyDir:
+            sizeLimit: 1Gi

@@ -144,6 +144,25 @@ class KubernetesTest {
     }
 
     @Test
+    void hand_overs_have_a_writable_volume_that_outlives_the_container() throws IOException {
+        for (Manifests variant : List.of(manifests, patched("cassandra"), patched("istio"), patched("spring-boot"))) {
+            Path data = TestSettingsReader.read(variant.environment("10.1.2.3", "secret"))
+                    .storage()
+                    .data();
+
+            assertThat(variant.container().getVolumeMounts())
+                    .filteredOn(mount -> data.startsWith(mount.getMountPath()))
+                    .singleElement()
+                    .satisfies(mount -> {
+                        assertThat(mount.getReadOnly()).isNotEqualTo(true);
+                        assertThat(variant.pod().getVolumes())
+                                .anyMatch(volume ->
+                                        volume.getName().equals(mount.getName()) && volume.getEmptyDir() != null);
+                    });
+        }
+    }
+
+    @Test
     void the_store_is_postgresql_with_a_password_from_a_secret() {
         assertThat(settings.storage().store()).isEqualTo(NodeSettings.Storage.Store.POSTGRESQL);
         assertThat(environment).containsEntry("MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD", "secret");

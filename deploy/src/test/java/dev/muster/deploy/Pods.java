@@ -98,7 +98,7 @@ final class Pods implements AutoCloseable {
 
     private String here(String value, String address) {
         for (VolumeMount mount : manifests.container().getVolumeMounts()) {
-            if (value.startsWith(mount.getMountPath() + "/")) {
+            if ((value + "/").startsWith(mount.getMountPath() + "/")) {
                 return folder.resolve(mount.getName())
                         + value.substring(mount.getMountPath().length());
             }

@@ -33,15 +33,28 @@ class SystemdTest {
 
     @Test
     void a_node_accepts_the_variables_and_discovers_the_others_through_the_store() throws Exception {
+        NodeSettings.Network network = readSettings().network();
+
+        assertThat(network.tls()).isNotNull();
+        assertThat(network.discovery().method()).isEqualTo(NodeSettings.Discovery.Method.STORE);
+    }
+
+    /** The unit makes the rest of the file system read-only. */
+    @Test
+    void hand_overs_are_kept_in_the_state_directory() throws Exception {
+        Path data = readSettings().storage().data();
+
+        assertThat(Files.readAllLines(Path.of("systemd", "shop.service")))
+                .contains("StateDirectory=shop", "WorkingDirectory=/var/lib/shop");
+        assertThat(data.toAbsolutePath()).startsWithRaw(Path.of("").toAbsolutePath());
+    }
+
+    private static NodeSettings readSettings() throws Exception {
         Map<String, String> environment = Files.readAllLines(Path.of("systemd", "shop.env")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> line.replace("\"", "").split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-
-        NodeSettings.Network network = TestSettingsReader.read(environment).network();
-
-        assertThat(network.tls()).isNotNull();
-        assertThat(network.discovery().method()).isEqualTo(NodeSettings.Discovery.Method.STORE);
+        return TestSettingsReader.read(environment);
     }
 
     /**
