@@ -2,6 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.ContactPoint;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
@@ -12,6 +13,7 @@ import dev.muster.testkit.history.History;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -50,6 +52,41 @@ class MusterRollingUpgradeIT {
         default void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
             new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
         }
+
+        @Test
+        @Tag("slow")
+        @ClusterTest(
+                nodes = 3,
+                release = FormerMuster.PREVIOUS,
+                jvmFlags = {BusyWriter.DURABLE_KEYS, DowningFlags.LATE, DowningFlags.PATIENT})
+        default void replicated_data_stays_exact_through_an_upgrade_under_steady_writes(Cluster cluster) {
+            cluster.awaitAllUp();
+            BusyWrites writes = BusyWrites.begin(cluster);
+            writes.requireStoredWhileWriting();
+
+            for (ClusterNode node : sortLowestAddressLast(cluster)) {
+                writes.stopOn(node);
+                UpgradeInFlightIT.replace(cluster, node, Release.present());
+                writes.startOn(node);
+                writes.requireStoredWhileWriting();
+            }
+
+            writes.requireExactValues();
+        }
+    }
+
+    /** The lowest address writes the durable keys, so the previous release does that until the last step. */
+    private static List<ClusterNode> sortLowestAddressLast(Cluster cluster) {
+        return cluster.nodes().stream()
+                .sorted(Comparator.comparing(MusterRollingUpgradeIT::contactPointOf)
+                        .reversed())
+                .toList();
+    }
+
+    private static ContactPoint contactPointOf(ClusterNode node) {
+        String address = node.address();
+        int colon = address.lastIndexOf(':');
+        return new ContactPoint(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     }
 
     /**
