@@ -242,8 +242,8 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     }
 
     /**
-     * Returns the Pekko cluster roles with which a node advertises its durable keys, and its ability to relay changes,
-     * to other members.
+     * Returns the Pekko cluster roles with which a node advertises its durable keys, and its ability to merge
+     * hand-overs, to other members.
      *
      * @param durableKeys the prefixes of the keys to store: at most 64 prefixes of 1 to 128 bytes each, or {@code *}
      *     for all keys. Corresponds to {@code muster.durable-keys}, which is empty by default.
@@ -252,7 +252,6 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     public static List<String> roles(List<String> durableKeys) {
         List<String> roles = new ArrayList<>(
                 DurableKeyPrefixes.parse("muster.durable-keys", durableKeys).toRoles());
-        roles.add(MemberCapabilities.RELAY_ROLE);
         roles.add(MemberCapabilities.CARETAKER_ROLE);
         return List.copyOf(roles);
     }
@@ -502,7 +501,8 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
      * Sends a command to the replicator and returns its promise. The actor enforces the timeout; the fallback timer
      * here covers an actor that is stuck.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // The dependent future only cleans up after the promise.
+    // The dependent futures only clean up after the promise, which is compared by identity.
+    @SuppressWarnings({"FutureReturnValueIgnored", "CollectionUndefinedEquality"})
     private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);

@@ -75,7 +75,7 @@ final class CrdtAntiEntropy {
         scheduleNextSummary(nowNanos, neighbor);
         if (neighbor.isPeer || !isInSync || neighbor.awaitsSummary) {
             neighbor.awaitsSummary = false;
-            neighbor.summarySalt = Summary.MIN_SALT + random.nextInt(Summary.MIN_SALT);
+            neighbor.summarySalt = random.nextInt(Summary.MIN_SALT, 2 * Summary.MIN_SALT);
             neighbor.summaryRound = neighbor.reports.startRound();
             long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
             long departedHash = isRestoring ? 0 : agreement.departedHashFor(neighbor);

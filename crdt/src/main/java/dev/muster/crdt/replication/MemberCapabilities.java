@@ -12,9 +12,6 @@ import java.util.Collection;
  * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
  */
 public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes) {
-    /** Members of the previous release list this cluster role among those that every member must have. */
-    public static final String RELAY_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "relays-data";
-
     /** Members of the previous release leave hand-overs and expiry to the first member that has this role. */
     public static final String CARETAKER_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "merges-hand-overs";
 
