@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 @Pure
 public final class Shard {
     private static final int MAX_REPLACED_RUNS = 1024;
+    private static final int MAX_INHERITED_RUNS = 768;
 
     /** The shard that has never been written to. */
     public static final Shard EMPTY = new Shard(
@@ -240,7 +241,7 @@ public final class Shard {
      */
     private CausalContext withTransitivelyReplaced(CausalContext replaced) {
         CausalContext all = replacements.isEmpty() ? replaced : replaced.union(replacedBy(replaced));
-        return all.runCount() <= MAX_REPLACED_RUNS ? all : replaced.union(all.tail(MAX_REPLACED_RUNS / 2));
+        return all.runCount() <= MAX_INHERITED_RUNS ? all : replaced.union(all.tail(MAX_INHERITED_RUNS / 3));
     }
 
     /**
@@ -304,6 +305,20 @@ public final class Shard {
     public Shard withoutReplacementsIn(CausalContext dots) {
         Editor editor = new Editor(this);
         forEachReplacement(dots, record -> !record.replaced().leq(dots) || editor.dropReplacement(record));
+        return editor.toShard();
+    }
+
+    /** Returns this shard with the {@code obsolete} dots removed from the records that have one of the {@code dots}. */
+    @Internal
+    public Shard withShorterRecords(CausalContext dots, CausalContext obsolete) {
+        Editor editor = new Editor(this);
+        forEachReplacement(dots, record -> {
+            CausalContext rest = record.replaced().subtract(obsolete);
+            if (!rest.isEmpty() && !rest.equals(record.replaced())) {
+                editor.replacements = editor.replacements.without(record).with(new Replacement(record.dot(), rest));
+            }
+            return true;
+        });
         return editor.toShard();
     }
 

@@ -396,6 +396,18 @@ public final class CrdtStore implements Keyspace {
     }
 
     @Override
+    public void dropInheritedDots(int shardNumber, Shard earlier, CausalContext dots) {
+        ShardHolder holder = holders.get(shardNumber);
+        CausalContext inherited = earlier.replacedBy(dots);
+        holder.withLock(() -> {
+            holder.unacknowledged.onDiscardingRecords(earlier, dots);
+            CausalContext later = holder.shard.context().by(replica).subtract(earlier.context());
+            holder.shard = holder.shard.withShorterRecords(later, inherited);
+            return holder.shard;
+        });
+    }
+
+    @Override
     public void acknowledge(int shardNumber, UnaryOperator<CausalContext> selector) {
         ShardHolder holder = holders.get(shardNumber);
         holder.withLock(() -> {

@@ -21,6 +21,12 @@ public interface Keyspace {
     void dropReplacements(int shardNumber, CausalContext dots);
 
     /**
+     * Removes from this node's records what they have inherited from the records that had these dots in an earlier
+     * version of the shard, because all members have received those.
+     */
+    void dropInheritedDots(int shardNumber, Shard earlier, CausalContext dots);
+
+    /**
      * Publishes the departed replicas about which this node and all members are in sync. Called again whenever that set
      * changes.
      */

@@ -44,11 +44,15 @@ final class ContextQueries {
     }
 
     /** Records the reported context if the reply belongs to one of this class's queries. */
-    static void onContextReply(long nowNanos, Neighbor from, ReplicationMessage.ContextReply reply) {
+    static void onContextReply(long nowNanos, Neighbor from, ReplicationMessage.ContextReply reply, JoinTracker join) {
         if (reply.queryId() < 0 && reply.queryId() >= MIN_QUERY_ID) {
             int shard = (int) (~reply.queryId() % Key.SHARDS);
-            from.onContextReported(nowNanos, shard, ~reply.queryId() / Key.SHARDS, reply.context());
-            from.reports.shardsToQuery.clear(shard);
+            long round = ~reply.queryId() / Key.SHARDS;
+            from.onContextReported(nowNanos, shard, round, reply.context());
+            if (round != ContextReports.NO_ROUND) {
+                from.reports.shardsToQuery.clear(shard);
+                join.onContextReply(from.node, shard, reply);
+            }
         }
     }
 }

@@ -99,7 +99,7 @@ final class CrdtAntiEntropy {
 
     void onSummary(
             long nowNanos, Neighbor from, Summary summary, boolean isRestoring, List<AddressedMessage> outgoing) {
-        from.answersDigestQueries = summary.salt() >= Summary.MIN_SALT;
+        from.hasCurrentProtocol = summary.salt() >= Summary.MIN_SALT;
         boolean isAgreed = agreement.onHashReported(from, summary.departedHash());
         // The neighbor is waiting for this node's summary, which was lost or has not been sent yet.
         boolean isSummaryAwaited = isAgreed && !summary.isInSync() && !isRestoring;
@@ -122,6 +122,7 @@ final class CrdtAntiEntropy {
             }
             from.mayDiffer = false;
             from.mismatchRounds = 0;
+            from.hasSentShardHashes = false;
             scheduleNextSummary(nowNanos, from);
         } else if (!from.mayDiffer) {
             from.markMayDiffer();
@@ -146,7 +147,9 @@ final class CrdtAntiEntropy {
     void onShardHashes(long nowNanos, Neighbor from, ShardHashes theirs, List<AddressedMessage> outgoing) {
         from.markMayDiffer();
         long round = theirs.salt() == from.summarySalt ? from.summaryRound : ContextReports.FIRST_ROUND;
-        boolean areDigestsDue = nowNanos - from.nextDigestsNanos >= 0;
+        // A first difference is usually a missed write, which the context shows.
+        boolean areDigestsDue = from.hasSentShardHashes && nowNanos - from.nextDigestsNanos >= 0;
+        from.hasSentShardHashes = true;
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
             Shard shard = keyspace.shard(shardNumber);
             if (shard.hash(theirs.salt()) == theirs.hashes().get(shardNumber)) {
@@ -159,7 +162,7 @@ final class CrdtAntiEntropy {
                     || from.queue.isTransferring(shardNumber)) {
                 continue;
             }
-            if (!from.answersDigestQueries) {
+            if (!from.hasCurrentProtocol) {
                 // The previous release learns this node's context, and compares digests, only through a fetch.
                 fetches.ask(from, shardNumber, outgoing);
             } else if (areDigestsDue) {

@@ -67,10 +67,12 @@ public final class DataTransfers {
     }
 
     private final Keyspace keyspace;
+    private final JoinTracker join;
     private final Consumer<String> warnings;
     private final List<Request> waiting = new ArrayList<>();
 
-    DataTransfers(Keyspace keyspace, Consumer<String> warnings) {
+    DataTransfers(Keyspace keyspace, JoinTracker join, Consumer<String> warnings) {
+        this.join = join;
         this.keyspace = keyspace;
         this.warnings = warnings;
     }
@@ -106,8 +108,9 @@ public final class DataTransfers {
                 }
             }
         }
-        int needed = Math.max(asked, request.goal.isIncoming() ? Math.min(1, peers.size()) : 0);
-        return new WaitOutcome(request.id, asked - request.missingShards.size(), needed, false);
+        int reached = asked - request.missingShards.size();
+        boolean lacksSource = request.goal.isIncoming() && !peers.isEmpty() && (asked == 0 || !join.hasJoined());
+        return new WaitOutcome(request.id, reached, lacksSource ? Math.max(asked, reached + 1) : asked, false);
     }
 
     private static boolean isAsked(Request request, Neighbor peer) {
@@ -121,11 +124,13 @@ public final class DataTransfers {
         };
     }
 
-    private static int countUnreceived(Request request, Neighbor peer) {
+    private int countUnreceived(Request request, Neighbor peer) {
         Source source =
                 request.sources.computeIfAbsent(peer.node, first -> new Source(peer, peer.reports.startRound()));
         int missing = peer.reports.countUnconfirmedShards(source.round);
-        if (missing > 0 && request.goal == Goal.JOINED && peer.lastDeliveryNanos - request.sinceNanos > 0) {
+        if ((missing > 0 || !join.hasJoined())
+                && request.goal == Goal.JOINED
+                && peer.lastDeliveryNanos - request.sinceNanos > 0) {
             request.sinceNanos = peer.lastDeliveryNanos;
         }
         return missing;
@@ -155,6 +160,9 @@ public final class DataTransfers {
 
     void reportWaits(SlowWaits waits) {
         for (Request request : waiting) {
+            if (request.missingShards.isEmpty()) {
+                continue;
+            }
             waits.add(
                     request.id,
                     request.goal.isIncoming()

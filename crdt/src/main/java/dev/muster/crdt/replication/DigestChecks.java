@@ -120,7 +120,7 @@ final class DigestChecks {
 
     /** A member of the previous release cannot sweep, but returns those of the dots that are dead there. */
     void onMismatch(Neighbor from, DigestMismatch mismatch, List<AddressedMessage> outgoing) {
-        if (from.answersDigestQueries) {
+        if (from.hasCurrentProtocol) {
             from.queue.addSweep(mismatch.shard());
             return;
         }

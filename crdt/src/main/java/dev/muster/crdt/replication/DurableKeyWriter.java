@@ -143,6 +143,10 @@ final class DurableKeyWriter {
         }
     }
 
+    boolean isDurable(Key key) {
+        return prefixes.matches(key);
+    }
+
     private boolean isLogWriter() {
         return !durableMembers.isEmpty() && durableMembers.first().equals(self);
     }

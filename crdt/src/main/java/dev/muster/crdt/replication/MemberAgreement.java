@@ -35,6 +35,7 @@ final class MemberAgreement {
     private final NodeId self;
     private final Keyspace keyspace;
     private final SortedMap<NodeId, Neighbor> neighbors;
+    private final JoinTracker join;
     private final long stableAfterNanos;
     private final SortedSet<Long> members = new TreeSet<>();
     private final CachedHash departedHash = new CachedHash(false);
@@ -45,7 +46,13 @@ final class MemberAgreement {
     private boolean hasCaughtUp;
 
     /** Creates an agreement that shares the replicator's live map of neighbors. */
-    MemberAgreement(NodeId self, Keyspace keyspace, SortedMap<NodeId, Neighbor> neighbors, long stableAfterNanos) {
+    MemberAgreement(
+            NodeId self,
+            Keyspace keyspace,
+            SortedMap<NodeId, Neighbor> neighbors,
+            JoinTracker join,
+            long stableAfterNanos) {
+        this.join = join;
         this.self = self;
         this.keyspace = keyspace;
         this.neighbors = neighbors;
@@ -96,7 +103,7 @@ final class MemberAgreement {
 
     /** Returns the departed hash in the form that the neighbor is known to compare. */
     long departedHashFor(Neighbor neighbor) {
-        return neighbor.answersDigestQueries ? departedHash.get() : legacyHash.get();
+        return neighbor.hasCurrentProtocol ? departedHash.get() : legacyHash.get();
     }
 
     /** Records the departed hash of a summary, and returns whether it matches this node's. */
@@ -105,7 +112,7 @@ final class MemberAgreement {
         boolean isMatch = hash == departedHash.get() || hash == legacyHash.get();
         if (isMatch) {
             markInSync(from);
-        } else if (from.answersDigestQueries) {
+        } else if (from.hasCurrentProtocol) {
             from.agreedDepartedHash = null;
         }
         return isMatch;
@@ -141,7 +148,7 @@ final class MemberAgreement {
      * Before that, it may have the dot of a replaced write and lack the replacement.
      */
     boolean areAllInSync(long nowNanos) {
-        if (!testAll(neighbors.values(), this::isInSync)) {
+        if (!testAll(neighbors.values(), this::isInSync) || !(join.hasJoined() || neighbors.isEmpty())) {
             return false;
         }
         boolean hasAll = hasCaughtUp
@@ -170,7 +177,7 @@ final class MemberAgreement {
         boolean isVerified = confirmOrQuery(shard, CausalContext.EMPTY);
         for (Neighbor neighbor : neighbors.values()) {
             // With a member of the previous release, the legacy hash has shown it.
-            if (neighbor.answersDigestQueries && !neighbor.verifiedShards.get(shard)) {
+            if (neighbor.hasCurrentProtocol && !neighbor.verifiedShards.get(shard)) {
                 neighbor.shardsToVerify.set(shard);
                 isVerified = false;
             }

@@ -17,8 +17,8 @@ final class Neighbor {
     boolean isUnreachable;
     boolean isLeaving;
 
-    /** Whether a summary has shown that the neighbor understands {@link ReplicationMessage.DigestQuery}. */
-    boolean answersDigestQueries;
+    /** Whether a summary has shown that the neighbor understands the messages that the previous release lacks. */
+    boolean hasCurrentProtocol;
 
     /** When the neighbor last sent data that it had reported and this node lacked. */
     long lastDeliveryNanos;
@@ -43,6 +43,9 @@ final class Neighbor {
 
     /** The earliest time at which the digests of the shards that differ are compared again. */
     long nextDigestsNanos;
+
+    /** Whether the neighbor has sent shard hashes since the last matching summary. */
+    boolean hasSentShardHashes;
 
     /** The number of times that shard hashes were sent since the last matching summary. */
     int mismatchRounds;

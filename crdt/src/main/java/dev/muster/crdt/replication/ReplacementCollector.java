@@ -7,7 +7,9 @@ import dev.muster.crdt.keyspace.Keyspace;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Discards the replacement records that all peers have received.
@@ -15,6 +17,9 @@ import java.util.stream.IntStream;
  * <p>If too many records of removals remain, it discards those too, and a peer that lacks them gets a
  * {@linkplain ShardTransfer sweep} instead. The record of a live write always stays until the peers have it, because it
  * shows that the write must arrive before a sweep. There is at most one such record for each live write.
+ *
+ * <p>A write inherits the record of the write that it replaces, so the record of a busy key is never old enough to be
+ * discarded, and grows. Once all members have such a record, its dots are removed from its successors instead.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
@@ -25,6 +30,18 @@ final class ReplacementCollector {
      */
     private static final int RETENTION_INTERVALS = 10;
 
+    /** A record with fewer runs is not worth shortening. */
+    private static final int MIN_RUNS_TO_SHORTEN = 8;
+
+    /**
+     * The long records of this node's writes in one version of a shard.
+     *
+     * @param dots their dots, and those that they replaced
+     */
+    private record LongRecords(Shard version, CausalContext dots) {}
+
+    private final long replica;
+    private final TreeMap<Integer, LongRecords> longRecords = new TreeMap<>();
     private final Keyspace keyspace;
     private final long retentionNanos;
     private final int maxRemovalRecords;
@@ -41,7 +58,8 @@ final class ReplacementCollector {
     private long recentSinceNanos;
     private boolean hasRun;
 
-    ReplacementCollector(Keyspace keyspace, ReplicationLimits limits, long digestIntervalNanos) {
+    ReplacementCollector(long replica, Keyspace keyspace, ReplicationLimits limits, long digestIntervalNanos) {
+        this.replica = replica;
         this.keyspace = keyspace;
         this.retentionNanos = RETENTION_INTERVALS * digestIntervalNanos;
         this.maxRemovalRecords = limits.removalRecords();
@@ -83,7 +101,36 @@ final class ReplacementCollector {
                 }
             }
             kept += countRemovalRecords(shard);
+            if (keyspace.shard(shard).replacementCount() > 0 && peers.size() == neighbors.size()) {
+                longRecords.computeIfAbsent(shard, this::findLongRecords);
+            }
         }
+    }
+
+    private @Nullable LongRecords findLongRecords(int shardNumber) {
+        Shard version = keyspace.shard(shardNumber);
+        CausalContext.Builder found = new CausalContext.Builder();
+        version.forEachReplacement(version.context().by(replica), record -> {
+            if (record.replaced().runCount() >= MIN_RUNS_TO_SHORTEN && version.findWrite(record.dot()) != null) {
+                found.add(record.dot()).add(record.replaced());
+            }
+            return true;
+        });
+        CausalContext dots = found.build();
+        return dots.isEmpty() ? null : new LongRecords(version, dots);
+    }
+
+    /** Shortens the successors of the long records that all members have received since the last collection. */
+    void shortenOwnRecords(Collection<Neighbor> neighbors) {
+        longRecords.entrySet().removeIf(entry -> {
+            int shard = entry.getKey();
+            LongRecords records = entry.getValue();
+            if (neighbors.stream().allMatch(neighbor -> records.dots.leq(neighbor.queue.heldDots(shard)))) {
+                keyspace.dropInheritedDots(shard, records.version, records.dots.by(replica));
+                return true;
+            }
+            return neighbors.stream().anyMatch(neighbor -> !neighbor.isPeer || neighbor.queue.isStalled());
+        });
     }
 
     private CausalContext seenByAll(int shard, List<Neighbor> peers) {

@@ -45,6 +45,7 @@ final class ReplicationCodec {
     private static final int PERSIST_ACK = 13;
     private static final int DIGEST_QUERY = 14;
     private static final int DIGEST_REPLY = 15;
+    private static final int CANCEL_FETCH = 16;
 
     private ReplicationCodec() {}
 
@@ -104,6 +105,8 @@ final class ReplicationCodec {
                     .writeVarint(fetch.salt())
                     .writeFixed64(fetch.hash());
             DeltaFormat.write(writer, senderUid, fetch.context());
+        } else if (message instanceof ReplicationMessage.CancelFetch cancel) {
+            writer.writeVarint(CANCEL_FETCH).writeVarint(cancel.shard());
         } else if (message instanceof ReplicationMessage.DigestQuery query) {
             writer.writeVarint(DIGEST_QUERY).writeVarint(query.queryId()).writeVarint(query.shard());
             DeltaFormat.write(writer, senderUid, query.context());
@@ -123,6 +126,9 @@ final class ReplicationCodec {
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
             writer.writeVarint(CONTEXT_REPLY).writeVarint(reply.queryId());
             DeltaFormat.write(writer, senderUid, reply.context());
+            if (reply.isJoining()) {
+                writer.writeVarint(1); // The previous release ignores trailing bytes.
+            }
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
             writer.writeVarint(RIGHTS_REQUEST).writeString(rightsRequest.name()).writeVarint(rightsRequest.amount());
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
@@ -149,6 +155,7 @@ final class ReplicationCodec {
             case SHARD_HASHES ->
                 new ReplicationMessage.ShardHashes(reader.readVarint(), readLongs(reader::readFixed64, Key.SHARDS));
             case FETCH_MISSING -> readFetchMissing(reader, senderUid);
+            case CANCEL_FETCH -> new ReplicationMessage.CancelFetch(readShard(reader));
             case DIGEST_QUERY ->
                 new ReplicationMessage.DigestQuery(
                         reader.readVarint(),
@@ -163,7 +170,10 @@ final class ReplicationCodec {
                 new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
             case CONTEXT_QUERY -> new ReplicationMessage.ContextQuery(reader.readVarint(), readShard(reader));
             case CONTEXT_REPLY ->
-                new ReplicationMessage.ContextReply(reader.readVarint(), DeltaFormat.readContext(reader, senderUid));
+                new ReplicationMessage.ContextReply(
+                        reader.readVarint(),
+                        DeltaFormat.readContext(reader, senderUid),
+                        reader.remaining() > 0 && reader.readVarintAtMost(1) == 1);
             case RIGHTS_REQUEST ->
                 new ReplicationMessage.RightsRequest(reader.readString(CrdtStore.MAX_KEY_BYTES), reader.readVarint());
             case PERSIST_REQUEST ->

@@ -53,7 +53,7 @@ public sealed interface ReplicationMessage {
      * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */
     record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {
-        /** The salts of the previous release are lower, which shows that it does not answer a {@link DigestQuery}. */
+        /** The salts of the previous release are lower, which shows that it lacks {@link DigestQuery} and {@link CancelFetch}. */
         static final int MIN_SALT = 1 << 14;
     }
 
@@ -81,6 +81,13 @@ public sealed interface ReplicationMessage {
      */
     record FetchMissing(int shard, long salt, long hash, CausalContext context) implements ReplicationMessage {
         public FetchMissing {
+            requireValidShard(shard);
+        }
+    }
+
+    /** Tells the receiver to stop answering a {@link FetchMissing}, because another member has been asked. */
+    record CancelFetch(int shard) implements ReplicationMessage {
+        public CancelFetch {
             requireValidShard(shard);
         }
     }
@@ -134,8 +141,12 @@ public sealed interface ReplicationMessage {
         }
     }
 
-    /** The reply to {@link ContextQuery}. */
-    record ContextReply(long queryId, CausalContext context) implements ReplicationMessage {}
+    /**
+     * The reply to {@link ContextQuery}.
+     *
+     * @param isJoining whether the sender may still lack data; see {@link JoinTracker}
+     */
+    record ContextReply(long queryId, CausalContext context, boolean isJoining) implements ReplicationMessage {}
 
     /**
      * Asks the receiver to transfer rights to a bounded counter.

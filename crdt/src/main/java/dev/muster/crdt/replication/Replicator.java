@@ -44,6 +44,7 @@ public final class Replicator {
     private final long bufferBytes;
     private final long retransmitNanos;
     private final ReplicationLimits limits;
+    private final JoinTracker join;
     private final MemberAgreement agreement;
     private final ShardFetches fetches;
     private final DigestChecks digests;
@@ -84,10 +85,11 @@ public final class Replicator {
         this.limits = limits;
         this.bufferBytes = settings.bufferBytes();
         this.retransmitNanos = settings.retransmitAfter().toNanos();
-        this.agreement = new MemberAgreement(self, keyspace, neighbors, interval.toNanos());
-        this.replacements = new ReplacementCollector(keyspace, limits, interval.toNanos());
+        this.join = new JoinTracker(keyspace);
+        this.agreement = new MemberAgreement(self, keyspace, neighbors, join, interval.toNanos());
+        this.replacements = new ReplacementCollector(self.uid(), keyspace, limits, interval.toNanos());
         this.garbageCollector = new CrdtGarbageCollector(self, keyspace, agreement, interval, limits.takeoverDelay());
-        this.transfers = new DataTransfers(keyspace, warnings::add);
+        this.transfers = new DataTransfers(keyspace, join, warnings::add);
         this.handOvers = new HandOverMerger(self.uid(), keyspace, agreement, garbageCollector);
         this.expiry = new KeyExpiry(self.uid(), keyspace);
         this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
@@ -117,7 +119,7 @@ public final class Replicator {
                         added -> new Neighbor(
                                 added,
                                 nowNanos,
-                                new SendQueue(keyspace, limits, retransmitNanos),
+                                new SendQueue(keyspace, limits, retransmitNanos, durableWriter::isDurable),
                                 new ContextReports(keyspace)));
             }
         }
@@ -125,6 +127,7 @@ public final class Replicator {
         neighbors.values().forEach(neighbor -> neighbor.isPeer = peerIds.contains(neighbor.node));
         peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
         garbageCollector.onMembersChanged(nowNanos, agreement.onMembersChanged(nowNanos));
+        join.onMembersChanged(nodes);
         durableWriter.onMembersChanged(members);
         expiry.setPrefixes(members.values().stream()
                 .map(MemberCapabilities::expiringPrefixes)
@@ -167,6 +170,7 @@ public final class Replicator {
     /** Sends pending deltas, retransmissions and due summaries. Call it once per flush interval while there is work. */
     public List<AddressedMessage> tick(long nowNanos) {
         List<AddressedMessage> outgoing = new ArrayList<>();
+        join.tick(neighbors.values(), agreement.isMembershipStable(nowNanos));
         durableWriter.tick(nowNanos, outgoing).forEach(this::onMerged);
         if (!isStopping && lastMembers.containsKey(self) && agreement.isMembershipStable(nowNanos)) {
             maintainData(nowNanos);
@@ -183,6 +187,7 @@ public final class Replicator {
         if (isCollectionDue) {
             replacements.collect(nowNanos, neighbors.values());
         }
+        replacements.shortenOwnRecords(neighbors.values());
         fetches.tick(nowNanos, outgoing);
         digests.tick(nowNanos, neighbors.values(), outgoing);
         quorumRequests.tick(nowNanos, neighbors.values(), outgoing);
@@ -196,6 +201,7 @@ public final class Replicator {
     }
 
     private void reportWaits(SlowWaits waits) {
+        join.reportWaits(neighbors.values(), waits);
         transfers.reportWaits(waits);
         quorumRequests.reportWaits(neighbors.values(), waits);
         durableWriter.reportWaits(waits);
@@ -407,10 +413,11 @@ public final class Replicator {
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
             // If it has to be cut, it still covers all writes of this node, which have no gaps.
             CausalContext context = keyspace.shard(query.shard()).context().tail(limits.contextRuns());
-            outgoing.add(new AddressedMessage(from, new ReplicationMessage.ContextReply(query.queryId(), context)));
+            outgoing.add(new AddressedMessage(
+                    from, new ReplicationMessage.ContextReply(query.queryId(), context, !join.hasJoined())));
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
             quorumRequests.onContextReply(nowNanos, neighbor, reply, outgoing);
-            ContextQueries.onContextReply(nowNanos, neighbor, reply);
+            ContextQueries.onContextReply(nowNanos, neighbor, reply, join);
             durableWriter.onContextReply(from, reply);
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
             durableWriter.onPersistRequest(from, persistRequest);
@@ -434,6 +441,9 @@ public final class Replicator {
             antiEntropy.onShardHashes(nowNanos, from, hashes, outgoing);
         } else if (message instanceof ReplicationMessage.FetchMissing fetch) {
             fetches.onFetchMissing(nowNanos, from, fetch);
+        } else if (message instanceof ReplicationMessage.CancelFetch cancel && !isStopping) {
+            // A stopping node goes on, because it may be gone before it is asked again.
+            from.queue.cancelTransfer(cancel.shard());
         } else if (message instanceof ReplicationMessage.DigestQuery query) {
             digests.onQuery(from, query, outgoing);
         } else if (message instanceof ReplicationMessage.DigestReply reply) {
@@ -457,7 +467,8 @@ public final class Replicator {
             fetches.onDelta(nowNanos, from, shardDelta.shard(), shardDelta.delta());
             keyspace.join(shardDelta.shard(), shardDelta.delta());
             from.queue.markSeen(shardDelta.shard(), dots);
-            if (peers.size() < neighbors.size()) {
+            // What a joining node receives is old to the members that have joined, and the others fetch it.
+            if (peers.size() < neighbors.size() && join.hasJoined()) {
                 CausalContext newDots = dots.subtract(before);
                 peers.forEach(peer -> peer.queue.addPending(shardDelta.shard(), newDots));
             }

@@ -2,6 +2,7 @@ package dev.muster.crdt.replication;
 
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.replication.ReplicationMessage.Deltas;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,7 @@ final class SendQueue {
     private final Keyspace keyspace;
     private final ReplicationLimits limits;
     private final Backoff retransmitBackoff;
+    private final Predicate<Key> isDurable;
     /** The dots that the neighbor is known to have observed, by shard. They only grow. */
     private final Map<Integer, CausalContext> seenByShard = new HashMap<>();
 
@@ -68,7 +71,8 @@ final class SendQueue {
     /** The number of consecutive acknowledgment timeouts. */
     private int missedAcks;
 
-    SendQueue(Keyspace keyspace, ReplicationLimits limits, long retransmitNanos) {
+    SendQueue(Keyspace keyspace, ReplicationLimits limits, long retransmitNanos, Predicate<Key> isDurable) {
+        this.isDurable = isDurable;
         this.keyspace = keyspace;
         this.limits = limits;
         this.retransmitBackoff = Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS);
@@ -92,9 +96,21 @@ final class SendQueue {
         shardsToSweep.add(shard);
     }
 
+    /** Drops the shard's transfer. The neighbor fetches whatever it still lacks afterward. */
+    void cancelTransfer(int shard) {
+        ShardTransfer transfer = transfers.remove(shard);
+        if (transfer != null) {
+            removePending(shard, transfer.versionDots());
+        }
+    }
+
     /** Adds the dots to those that the neighbor is known to have observed. */
     void markSeen(int shard, CausalContext dots) {
         seenByShard.merge(shard, dots, (before, added) -> before.leq(added) ? added : before.union(added));
+        removePending(shard, dots);
+    }
+
+    private void removePending(int shard, CausalContext dots) {
         pendingByShard.computeIfPresent(shard, (number, before) -> {
             CausalContext rest = before.subtract(dots);
             return rest.isEmpty() ? null : rest;
@@ -277,7 +293,8 @@ final class SendQueue {
             }
             ShardTransfer transfer = !mustSweep && ShardTransfer.areRecordsComplete(version, pending)
                     ? ShardTransfer.ofRecorded(version, pending)
-                    : ShardTransfer.withSweep(version, seenDots(shard), inFlightDots(shard), limits.contextRuns() / 2);
+                    : ShardTransfer.withSweep(
+                            version, seenDots(shard), inFlightDots(shard), limits.contextRuns() / 2, isDurable);
             if (!transfer.isFinished()) {
                 transfers.put(shard, transfer);
             }

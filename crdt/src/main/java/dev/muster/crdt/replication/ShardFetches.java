@@ -7,6 +7,7 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.replication.ContextReports.Report;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,12 +22,15 @@ import java.util.stream.Stream;
  *
  * <p>The target of a fetch is the source's {@linkplain ContextReports awaited report}, and the fetch ends when that has
  * arrived. Only the delivery of reported dots counts as progress, so later writes extend nothing. Without progress, the
- * source is asked once more, and then the next neighbor that has something to give.
+ * source is asked once more, and then told to stop in favor of the next neighbor that has something to give. The timeout
+ * doubles each time, because one message can take long on a slow link.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class ShardFetches {
-    private record Fetch(Neighbor source, Report target, long askedNanos, boolean isRepeated) {}
+    private static final int MAX_TIMEOUT_DOUBLINGS = 4;
+
+    private record Fetch(Neighbor source, Report target, long askedNanos, int attempt, boolean isRepeated) {}
 
     private final Keyspace keyspace;
     private final SortedMap<NodeId, Neighbor> neighbors;
@@ -34,7 +38,7 @@ final class ShardFetches {
     /** How long a reported write may still be on its way from its author. */
     private final long graceNanos;
 
-    private final long timeoutNanos;
+    private final Backoff timeouts;
     private final TreeMap<Integer, Fetch> fetches = new TreeMap<>();
 
     /** Creates an instance that shares the replicator's live map of neighbors. */
@@ -44,7 +48,7 @@ final class ShardFetches {
         this.neighbors = neighbors;
         this.maxRuns = limits.contextRuns();
         this.graceNanos = retransmitNanos / 2;
-        this.timeoutNanos = 2 * retransmitNanos;
+        this.timeouts = Backoff.doubling(2 * retransmitNanos, MAX_TIMEOUT_DOUBLINGS);
     }
 
     void tick(long nowNanos, List<AddressedMessage> outgoing) {
@@ -72,7 +76,7 @@ final class ShardFetches {
 
     private void startOrRetry(long nowNanos, int shard, List<Neighbor> sources, List<AddressedMessage> outgoing) {
         Fetch fetch = fetches.get(shard);
-        if (fetch != null && idleNanos(nowNanos, fetch) < (fetch.isRepeated ? 2 : 1) * timeoutNanos) {
+        if (fetch != null && idleNanos(nowNanos, fetch) < timeouts.delayNanos(fetch.attempt)) {
             return;
         }
         List<Neighbor> reachable =
@@ -88,7 +92,11 @@ final class ShardFetches {
                         .min(Comparator.comparingLong(candidate -> nowNanos - candidate.lastDeliveryNanos))
                         .orElseThrow()
                 : candidates.get((isRepeated ? index : index + 1) % candidates.size());
-        fetches.put(shard, new Fetch(source, targetOf(source, shard), nowNanos, isRepeated));
+        if (fetch != null && !fetch.source.equals(source) && fetch.source.hasCurrentProtocol) {
+            outgoing.add(new AddressedMessage(fetch.source.node, new ReplicationMessage.CancelFetch(shard)));
+        }
+        int attempt = fetch == null ? 1 : fetch.attempt + 1;
+        fetches.put(shard, new Fetch(source, targetOf(source, shard), nowNanos, attempt, isRepeated));
         ask(source, shard, outgoing);
     }
 
@@ -121,7 +129,7 @@ final class ShardFetches {
     /** Asks the neighbor for the writes that this node lacks, unless another source is delivering the shard. */
     void askUnlessDelivering(long nowNanos, Neighbor neighbor, int shard, List<AddressedMessage> outgoing) {
         Fetch fetch = fetches.get(shard);
-        if (fetch == null || nowNanos - fetch.source.lastDeliveryNanos >= timeoutNanos) {
+        if (fetch == null || nowNanos - fetch.source.lastDeliveryNanos >= timeouts.delayNanos(fetch.attempt)) {
             ask(neighbor, shard, outgoing);
         }
     }
@@ -134,7 +142,7 @@ final class ShardFetches {
                 source.node, new ReplicationMessage.FetchMissing(shardNumber, 0, shard.hash(0), head)));
         long queryId = ContextQueries.queryId(ContextReports.NO_ROUND, shardNumber);
         for (CausalContext slice : shard.context().subtract(head).slices(maxRuns)) {
-            outgoing.add(new AddressedMessage(source.node, new ReplicationMessage.ContextReply(queryId, slice)));
+            outgoing.add(new AddressedMessage(source.node, new ReplicationMessage.ContextReply(queryId, slice, false)));
         }
     }
 

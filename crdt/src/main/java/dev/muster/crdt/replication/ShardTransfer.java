@@ -3,12 +3,14 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Dot;
+import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Writes and removals with the records of what they replaced. This is all, if the records are complete.
+ *       Otherwise all writes to durable keys come here too: the log may hold a write that one of them replaced, and
+ *       a node that had only the dead dot would erase that value if it outlived the sender.
  *   <li>The <em>sweep</em>: every dead dot that the neighbor has seen, because it may still hold that write. Since the
  *       replacing writes came first, a value never disappears before its successor has arrived.
  *   <li>The remaining dots in order, live and dead together, so that the neighbor's context has few gaps. Since the
@@ -72,13 +76,21 @@ final class ShardTransfer {
      * @param inFlight further dots that it may have by now
      * @param maxGaps how many gaps the first stage may leave in the neighbor's context by sending all writes at once
      */
-    static ShardTransfer withSweep(Shard version, CausalContext seen, CausalContext inFlight, int maxGaps) {
+    static ShardTransfer withSweep(
+            Shard version, CausalContext seen, CausalContext inFlight, int maxGaps, Predicate<Key> isDurable) {
         CausalContext missing = version.context().subtract(seen);
         CausalContext live = version.liveDotsIn(missing);
         CausalContext recorded = version.recordedDotsIn(missing);
         CausalContext first = live.union(recorded);
         if (first.runCount() > maxGaps) {
-            first = live.intersect(recorded);
+            CausalContext.Builder early = new CausalContext.Builder().add(live.intersect(recorded));
+            version.forEachWrite(missing, write -> {
+                if (isDurable.test(write.key())) {
+                    early.add(write.dot());
+                }
+                return true;
+            });
+            first = early.build();
         }
         CausalContext rest = version.context().subtract(first);
         CausalContext sweep = rest.intersect(seen.union(inFlight));
@@ -88,6 +100,10 @@ final class ShardTransfer {
     /** Returns the dots whose effects the neighbor may lack until the transfer is finished, even if it has the dots. */
     CausalContext unsettledDots() {
         return unsettledDots;
+    }
+
+    CausalContext versionDots() {
+        return version.context();
     }
 
     boolean isFinished() {
@@ -106,9 +122,10 @@ final class ShardTransfer {
     }
 
     private Step nextRecordedStep(CausalContext seen, int maxBytes) {
-        CausalContext missing = unsent.subtract(seen);
+        CausalContext range = unsent.head(Math.max(1, maxBytes / RUN_BYTES));
+        CausalContext missing = range.subtract(seen);
         Delta delta = version.delta(missing, maxBytes);
-        return new Step(delta, unsent.subtract(missing.subtract(delta.context())), delta.sizeBytes());
+        return new Step(delta, range.subtract(missing.subtract(delta.context())), delta.sizeBytes());
     }
 
     private Step nextRangeStep(CausalContext seen, int maxBytes) {

@@ -238,13 +238,13 @@ final class LoadSchedule {
         }
     }
 
-    /** Like a courier, another node posts the hand-over again if the first one stops. */
+    /** Like a courier, a node posts the hand-over again now and then, because the member that merges it may stop. */
     private void post(HandOver handOver) {
-        Node[] poster = {null};
+        int[] polls = {0};
         expect("hand-over", null, RECOVERY_TIME, () -> {
-            if (!serving.contains(poster[0])) {
-                poster[0] = pick();
-                handOver.post(poster[0].store, poster[0].id.uid());
+            Node poster = pick();
+            if (polls[0]++ % 50 == 0 && !handOver.isMergedInto(poster.store)) {
+                handOver.post(poster.store, poster.id.uid());
             }
             boolean isMerged = serving.stream().allMatch(node -> handOver.isMergedInto(node.store));
             if (isMerged) {

@@ -53,7 +53,8 @@ class ReplicationCodecTest {
                 new ReplicationMessage.DigestMismatch(3),
                 new ReplicationMessage.CheckDots(3, dots),
                 new ReplicationMessage.ContextQuery(7, 3),
-                new ReplicationMessage.ContextReply(7, dots),
+                new ReplicationMessage.ContextReply(7, dots, true),
+                new ReplicationMessage.CancelFetch(3),
                 new ReplicationMessage.PersistRequest(7, Collections.nCopies(Key.SHARDS, 300L)),
                 new ReplicationMessage.PersistAck(7),
                 new ReplicationMessage.RightsRequest("stock", 5));

@@ -8,15 +8,22 @@ import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.Key;
+import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.crdt.replication.DataTransfers.Goal;
 import dev.muster.crdt.replication.SimulatedCluster.Node;
 import dev.muster.faults.Bandwidth;
+import dev.muster.faults.Delay;
 import dev.muster.faults.LinkFaults;
+import dev.muster.faults.PauseMode;
 import dev.muster.membership.MembershipEvent;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,16 +40,20 @@ class TransferTest {
     /** Starts members with a set that has a hole after each element, and then limits the bandwidth. */
     private void startWithHoles(int members, long bytesPerSecond) {
         IntStream.range(0, members).forEach(cluster::start);
-        for (int number = 0; number < 2 * ELEMENTS; number++) {
-            byte[] content = Arrays.copyOf(element(number), ELEMENT_BYTES);
-            SteadyLoad.add(cluster.node(0), SET, content);
-            if (number % 2 == 0) {
-                SteadyLoad.remove(cluster.node(0), SET, content);
-            }
-        }
+        addWithHoles(cluster.node(0));
         cluster.runFor(5 * SECOND);
         cluster.faults(LinkFaults.quiet().withBandwidth(new Bandwidth(bytesPerSecond, 4 << 20)));
         cluster.sentBytes = 0;
+    }
+
+    private static void addWithHoles(Node node) {
+        for (int number = 0; number < 2 * ELEMENTS; number++) {
+            byte[] content = Arrays.copyOf(element(number), ELEMENT_BYTES);
+            SteadyLoad.add(node, SET, content);
+            if (number % 2 == 0) {
+                SteadyLoad.remove(node, SET, content);
+            }
+        }
     }
 
     private Node join(int number, Duration stallTimeout) {
@@ -80,6 +91,111 @@ class TransferTest {
         assertThat(succeeds(joiner)).isTrue();
         assertThat(set(joiner, SET).size()).isEqualTo(ELEMENTS);
         assertThat(cluster.node(1).ownSentBytes).isLessThan(LIVE_BYTES * 3 / 4);
+    }
+
+    @Test
+    void a_source_that_has_paused_does_not_repeat_what_its_successor_sends() {
+        startWithHoles(2, 1_000_000);
+        Node joiner = join(2, Duration.ofSeconds(10));
+        cluster.runFor(SECOND);
+        String source = cluster.node(0).id.address();
+
+        cluster.network().pause(source, PauseMode.STOP);
+        cluster.runFor(4 * SECOND);
+        cluster.network().resume(source);
+
+        assertThat(succeeds(joiner)).isTrue();
+        cluster.runFor(5 * SECOND);
+        assertThat(cluster.sentBytes).isLessThan(LIVE_BYTES * 3 / 2);
+    }
+
+    @Test
+    void a_stored_counter_survives_if_the_other_members_die_while_the_log_writer_joins() {
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("kept")));
+        Key counter = new Key(SteadyLoad.beside(SET, "kept count").name(), Key.Type.COUNTER);
+        IntStream.range(0, 2).forEach(cluster::start);
+        CounterSlot count = cluster.node(1).store.counterSlot(counter);
+        count.add(100);
+        cluster.runFor(SECOND);
+        addWithHoles(cluster.node(1));
+        cluster.runFor(5 * SECOND);
+        cluster.crash(0);
+        cluster.log.failures = 1;
+        count.add(1);
+        cluster.runFor(5 * SECOND);
+        cluster.faults(LinkFaults.quiet().withBandwidth(new Bandwidth(1_000_000, 4 << 20)));
+        Node writer = cluster.start(0);
+        cluster.runFor(2 * SECOND);
+        assertThat(set(writer, SET).size()).isBetween(1, ELEMENTS - 1);
+
+        cluster.crash(1);
+        cluster.log.failures = 0;
+        cluster.runFor(15 * SECOND);
+
+        assertThat(writer.store.counterSlot(counter).value()).isEqualTo(100);
+        assertThat(set(writer, SET).size()).isEqualTo(ELEMENTS);
+    }
+
+    @Test
+    void new_nodes_wait_for_the_data_although_all_their_peers_are_new_too() {
+        DurableSchedule.add(cluster.start(0), SET, 1);
+        cluster.runFor(3 * SECOND);
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(20 * MILLI, 30 * MILLI)));
+
+        List<Node> joiners = IntStream.rangeClosed(1, PeerOverlay.MAX_FULL_MESH_SIZE + 2)
+                .mapToObj(number -> join(number, Duration.ofSeconds(20)))
+                .collect(Collectors.toCollection(ArrayList::new));
+
+        for (int step = 0; step < 2000 && !joiners.isEmpty(); step++) {
+            cluster.runFor(10 * MILLI);
+            joiners.removeIf(joiner -> {
+                boolean hasJoined = !joiner.replicator
+                        .drainOutcomes(cluster.network().nowNanos())
+                        .isEmpty();
+                assertThat(!hasJoined || set(joiner, SET).size() == 1).isTrue();
+                return hasJoined;
+            });
+        }
+        assertThat(joiners).isEmpty();
+    }
+
+    @Test
+    void two_new_nodes_wait_for_the_only_member_with_data_while_it_is_unreachable() {
+        Node holder = cluster.start(0);
+        DurableSchedule.add(holder, SET, 1);
+        cluster.runFor(3 * SECOND);
+        List<Node> joiners = List.of(join(1, Duration.ofSeconds(20)), join(2, Duration.ofSeconds(20)));
+        cluster.isolate(0);
+        joiners.forEach(joiner -> joiner.hears(new MembershipEvent.Unreachable(holder.id)));
+        cluster.runFor(5 * SECOND);
+        assertThat(cluster.node(1).replicator.drainOutcomes(cluster.network().nowNanos()))
+                .isEmpty();
+
+        cluster.network().heal();
+
+        assertThat(joiners)
+                .allMatch(joiner -> succeeds(joiner) && set(joiner, SET).size() == 1);
+    }
+
+    @Test
+    void the_cost_of_busy_counters_in_one_shard_does_not_grow() {
+        IntStream.range(0, 2).forEach(cluster::start);
+        Key map = new Key("map", Key.Type.MAP);
+        Node writer = cluster.node(0);
+        cluster.network()
+                .schedulePeriodicTimer(
+                        writer.id.address(),
+                        20 * MILLI,
+                        now -> List.of("a", "b")
+                                .forEach(field -> writer.store
+                                        .counterSlot(map.in(field, Key.Type.COUNTER))
+                                        .add(1)));
+        cluster.runFor(10 * SECOND);
+        writer.ownSentBytes = 0;
+
+        cluster.runFor(10 * SECOND);
+
+        assertThat(writer.ownSentBytes / 1000).as("bytes per increment").isLessThan(200);
     }
 
     @Test
@@ -136,7 +252,8 @@ class TransferTest {
 
     @Test
     void no_replaced_write_stays_while_two_keys_of_a_shard_are_overwritten_in_turn() {
-        IntStream.range(0, 2).forEach(cluster::start);
+        IntStream.range(0, 3).forEach(cluster::start);
+        cluster.isolate(2); // The records cannot be shortened while a member lacks them.
         Key other = SteadyLoad.beside(SET, "other");
 
         for (int write = 0; write < 2200; write++) {
