@@ -42,6 +42,7 @@ final class CrdtGarbageCollector {
     private final NodeId self;
     private final Keyspace keyspace;
     private final MemberAgreement agreement;
+    private final DurableKeyWriter durableWriter;
     private final long intervalNanos;
     private final long takeoverDelayNanos;
 
@@ -69,10 +70,16 @@ final class CrdtGarbageCollector {
     private @Nullable SettledReplicas settled;
 
     CrdtGarbageCollector(
-            NodeId self, Keyspace keyspace, MemberAgreement agreement, Duration interval, Duration takeoverDelay) {
+            NodeId self,
+            Keyspace keyspace,
+            MemberAgreement agreement,
+            DurableKeyWriter durableWriter,
+            Duration interval,
+            Duration takeoverDelay) {
         this.self = self;
         this.keyspace = keyspace;
         this.agreement = agreement;
+        this.durableWriter = durableWriter;
         this.intervalNanos = interval.toNanos();
         this.takeoverDelayNanos = takeoverDelay.toNanos();
     }
@@ -94,12 +101,12 @@ final class CrdtGarbageCollector {
     }
 
     /** Runs a collection if one is due, and returns the shards that it wrote to. */
-    SortedSet<Integer> tick(long nowNanos, Collection<Neighbor> neighbors, boolean isBlocked) {
+    SortedSet<Integer> tick(long nowNanos, Collection<Neighbor> neighbors) {
         SortedSet<Integer> writtenShards = new TreeSet<>();
         if (isDue(nowNanos)) {
             nextRunNanos = nowNanos + intervalNanos;
             long localHash = agreement.departedHash();
-            boolean areAllInSync = !isBlocked && agreement.areAllInSync(nowNanos);
+            boolean areAllInSync = !durableWriter.blocksReplicaRetirement(nowNanos) && agreement.areAllInSync(nowNanos);
             areDeparturesFinal = areAllInSync && agreement.isMembershipStable(nowNanos);
             if (areDeparturesFinal && (settled == null || settledDepartedHash != localHash)) {
                 publishSettledReplicas(localHash);
@@ -155,17 +162,22 @@ final class CrdtGarbageCollector {
 
     private Delta compact(Shard shard, Key key) {
         PNCounter counter = PNCounter.in(shard, key);
-        if (agreement.confirmOrQuery(key.shard(), counter.unsettled(self.uid()))) {
+        if (isConfirmed(key, counter.unsettled(self.uid()))) {
             unsettledCounters.remove(key);
             compactionTargets.remove(key);
             return counter.settled(self.uid());
         }
         PNCounter target = new PNCounter(shard, compactionTargets.computeIfAbsent(key, shard::key));
-        if (!agreement.confirmOrQuery(key.shard(), target.unsettled(self.uid()))) {
+        if (!isConfirmed(key, target.writes().dots())) {
             return Delta.EMPTY;
         }
         compactionTargets.put(key, counter.writes());
         return counter.settledAsOf(self.uid(), target);
+    }
+
+    /** A deletion that the log lacks must keep its record too, because only that can be handed over. */
+    private boolean isConfirmed(Key key, CausalContext dots) {
+        return agreement.confirmOrQuery(key.shard(), dots) && !durableWriter.hasYetToStore(key, dots);
     }
 
     private void retireDepartedReplicas(long nowNanos, Collection<Neighbor> neighbors, SortedSet<Integer> written) {

@@ -385,6 +385,11 @@ final class DurableKeyWriter {
                 : CausalContext.EMPTY;
     }
 
+    /** Returns whether this node is the log writer, and has not stored these writes to a durable key. */
+    boolean hasYetToStore(Key key, CausalContext dots) {
+        return isDurable(key) && !dots.leq(withoutUnstored(key.shard(), dots));
+    }
+
     /** Returns whether this node is the log writer, and has stored these dots of each shard. */
     boolean hasStored(List<CausalContext> dots) {
         return isLogWriter()

@@ -25,6 +25,9 @@ final class JoinTracker {
     /** The neighbors that have replied, since the membership changed, that they are still joining. */
     private final Set<NodeId> joiningNeighbors = new HashSet<>();
 
+    /** For each peer, the round from which its reports count if all members are joining. */
+    private final Map<NodeId, Long> rounds = new HashMap<>();
+
     private boolean hasJoined;
 
     JoinTracker(Keyspace keyspace) {
@@ -38,6 +41,7 @@ final class JoinTracker {
     void onMembersChanged(Set<NodeId> members) {
         targets.keySet().retainAll(members);
         joiningNeighbors.clear();
+        rounds.clear();
     }
 
     void onContextReply(NodeId from, int shard, ContextReply reply) {
@@ -101,10 +105,15 @@ final class JoinTracker {
             if (!joiningNeighbors.contains(neighbor.node) && !targets.containsKey(neighbor.node)) {
                 neighbor.reports.shardsToQuery.set(0);
             }
-            areAll &= isJoining(neighbor)
-                    && (!neighbor.isPeer || neighbor.reports.countUnconfirmedShards(ContextReports.FIRST_ROUND) == 0);
+            areAll &= isJoining(neighbor) && (!neighbor.isPeer || hasDataOf(neighbor));
         }
         return areAll;
+    }
+
+    /** An earlier report would miss what the peer has received from a member that has gone since. */
+    private boolean hasDataOf(Neighbor peer) {
+        long round = rounds.computeIfAbsent(peer.node, first -> peer.reports.startRound());
+        return peer.reports.countUnconfirmedShards(round) == 0;
     }
 
     void reportWaits(Collection<Neighbor> neighbors, SlowWaits waits) {

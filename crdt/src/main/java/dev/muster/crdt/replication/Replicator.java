@@ -88,7 +88,9 @@ public final class Replicator {
         this.join = new JoinTracker(keyspace);
         this.agreement = new MemberAgreement(self, keyspace, neighbors, join, interval.toNanos());
         this.replacements = new ReplacementCollector(self.uid(), keyspace, limits, interval.toNanos());
-        this.garbageCollector = new CrdtGarbageCollector(self, keyspace, agreement, interval, limits.takeoverDelay());
+        this.durableWriter = new DurableKeyWriter(self, keyspace, agreement, neighbors, retransmitNanos);
+        this.garbageCollector =
+                new CrdtGarbageCollector(self, keyspace, agreement, durableWriter, interval, limits.takeoverDelay());
         this.transfers = new DataTransfers(keyspace, join, warnings::add);
         this.handOvers = new HandOverMerger(self.uid(), keyspace, agreement, garbageCollector);
         this.expiry = new KeyExpiry(self.uid(), keyspace);
@@ -98,7 +100,6 @@ public final class Replicator {
         this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, fetches, digests, settings, random);
         this.quorumRequests = new QuorumRequests(keyspace, fetches, retransmitNanos);
         this.sessionCatchUps = new SessionCatchUps(keyspace, fetches, garbageCollector, retransmitNanos);
-        this.durableWriter = new DurableKeyWriter(self, keyspace, agreement, neighbors, retransmitNanos);
     }
 
     /** Sets the members with which to replicate. The map includes this node as long as it is a member. */
@@ -176,9 +177,7 @@ public final class Replicator {
             maintainData(nowNanos);
         }
         boolean isCollectionDue = garbageCollector.isDue(nowNanos);
-        garbageCollector
-                .tick(nowNanos, neighbors.values(), durableWriter.blocksReplicaRetirement(nowNanos))
-                .forEach(this::onLocalWrite);
+        garbageCollector.tick(nowNanos, neighbors.values()).forEach(this::onLocalWrite);
         for (Neighbor neighbor : neighbors.values()) {
             neighbor.queue.checkTimeout(nowNanos);
             send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);
@@ -462,18 +461,28 @@ public final class Replicator {
     private void onDeltas(
             long nowNanos, Neighbor from, ReplicationMessage.Deltas deltas, List<AddressedMessage> outgoing) {
         for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
-            CausalContext before = keyspace.shard(shardDelta.shard()).context();
+            boolean isRelaying = peers.size() < neighbors.size();
+            CausalContext notToRelay = isRelaying ? findOldDots(shardDelta.shard()) : CausalContext.EMPTY;
             CausalContext dots = shardDelta.delta().context();
             fetches.onDelta(nowNanos, from, shardDelta.shard(), shardDelta.delta());
             keyspace.join(shardDelta.shard(), shardDelta.delta());
             from.queue.markSeen(shardDelta.shard(), dots);
-            // What a joining node receives is old to the members that have joined, and the others fetch it.
-            if (peers.size() < neighbors.size() && join.hasJoined()) {
-                CausalContext newDots = dots.subtract(before);
+            if (isRelaying) {
+                CausalContext newDots = dots.subtract(notToRelay);
                 peers.forEach(peer -> peer.queue.addPending(shardDelta.shard(), newDots));
             }
         }
         outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.Ack(deltas.batchId())));
+    }
+
+    /** Returns the dots that this node has. While it joins, those that it is fetching are old to the others too. */
+    private CausalContext findOldDots(int shard) {
+        CausalContext dots = keyspace.shard(shard).context();
+        for (Neighbor peer : join.hasJoined() ? List.<Neighbor>of() : peers) {
+            ContextReports.Report awaited = peer.reports.awaited(shard);
+            dots = awaited == null ? dots : dots.union(awaited.context().filled());
+        }
+        return dots;
     }
 
     private static void send(Neighbor to, List<ReplicationMessage.Deltas> batches, List<AddressedMessage> outgoing) {

@@ -116,6 +116,23 @@ class HandOverTest {
     }
 
     @Test
+    void a_counter_that_was_deleted_during_a_store_outage_stays_deleted_in_a_later_cluster() {
+        cluster = DurableSchedule.cluster(1, 1);
+        cluster.node(0).store.counterSlot(DurableSchedule.COUNTER).add(100);
+        cluster.runFor(5 * SECOND);
+        cluster.log.failures = 1;
+        cluster.node(0).store.delete(DurableSchedule.COUNTER);
+        cluster.runFor(5 * SECOND);
+        HandOver handOver = stop(0).durablePart(DurableKeyPrefixes.NONE);
+
+        cluster.log.failures = 0;
+        SimulatedCluster.Node next = cluster.start(1);
+        deliver(handOver);
+
+        assertThat(next.store.counterSlot(DurableSchedule.COUNTER).value()).isZero();
+    }
+
+    @Test
     void a_joining_node_catches_up_while_a_counter_is_written_without_a_pause() {
         cluster.faults(LinkFaults.quiet().withDelay(Delay.between(SECOND / 20, SECOND / 19)));
         SimulatedCluster.Node writer = cluster.node(0);
