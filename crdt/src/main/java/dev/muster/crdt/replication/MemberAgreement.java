@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -38,8 +39,13 @@ final class MemberAgreement {
     private final JoinTracker join;
     private final long stableAfterNanos;
     private final SortedSet<Long> members = new TreeSet<>();
-    private final CachedHash departedHash = new CachedHash(false);
-    private final CachedHash legacyHash = new CachedHash(true);
+    /** For each shard, the version from which the hashes below were computed. */
+    private final @Nullable Shard[] hashedVersions = new Shard[Key.SHARDS];
+
+    private final long[] departedHashes = new long[Key.SHARDS];
+    /** Computed on demand, because it takes time linear in the live writes of departed replicas. */
+    private final @Nullable Long[] legacyHashes = new Long[Key.SHARDS];
+
     private long membersHash;
     private boolean hasMembership;
     private long stableAtNanos;
@@ -74,8 +80,7 @@ final class MemberAgreement {
         }
         departed.removeAll(members);
         membersHash = members.stream().reduce(0L, Fingerprint::of);
-        departedHash.clear();
-        legacyHash.clear();
+        Arrays.fill(hashedVersions, null);
         return departed;
     }
 
@@ -97,19 +102,52 @@ final class MemberAgreement {
         return shard.context().without(members);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would cost more than recomputing the hash.
     long departedHash() {
-        return departedHash.get();
+        long sum = membersHash;
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            Shard shard = keyspace.shard(shardNumber);
+            if (shard != hashedVersions[shardNumber]) {
+                hashedVersions[shardNumber] = shard;
+                departedHashes[shardNumber] = hashOf(shardNumber, shard, 0);
+                legacyHashes[shardNumber] = null;
+            }
+            sum += departedHashes[shardNumber];
+        }
+        return sum;
+    }
+
+    private long legacyHash() {
+        departedHash(); // Discards the hashes of the shards that have changed.
+        long sum = membersHash;
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            Long hash = legacyHashes[shardNumber];
+            if (hash == null) {
+                Shard shard = Objects.requireNonNull(hashedVersions[shardNumber]);
+                long[] liveWritesHash = {0};
+                shard.forEachOwnedWrite(departedDots(shard), write -> liveWritesHash[0] += write.hash());
+                hash = hashOf(shardNumber, shard, liveWritesHash[0]);
+                legacyHashes[shardNumber] = hash;
+            }
+            sum += hash;
+        }
+        return sum;
+    }
+
+    private long hashOf(int shardNumber, Shard shard, long liveWritesHash) {
+        CausalContext departed = departedDots(shard);
+        return departed.isEmpty() ? 0 : Fingerprint.of(shardNumber, departed.fingerprint(membersHash), liveWritesHash);
     }
 
     /** Returns the departed hash in the form that the neighbor is known to compare. */
     long departedHashFor(Neighbor neighbor) {
-        return neighbor.hasCurrentProtocol ? departedHash.get() : legacyHash.get();
+        return neighbor.hasCurrentProtocol ? departedHash() : legacyHash();
     }
 
     /** Records the departed hash of a summary, and returns whether it matches this node's. */
     boolean onHashReported(Neighbor from, long hash) {
         from.reportedDepartedHash = hash;
-        boolean isMatch = hash == departedHash.get() || hash == legacyHash.get();
+        boolean isMatch = hash == departedHash() || hash == legacyHash();
         if (isMatch) {
             markInSync(from);
         } else if (from.hasCurrentProtocol) {
@@ -119,8 +157,8 @@ final class MemberAgreement {
     }
 
     private void markInSync(Neighbor neighbor) {
-        if (!isEqual(neighbor.agreedDepartedHash, departedHash.get())) {
-            neighbor.agreedDepartedHash = departedHash.get();
+        if (!isEqual(neighbor.agreedDepartedHash, departedHash())) {
+            neighbor.agreedDepartedHash = departedHash();
             neighbor.agreedRound = neighbor.reports.startRound();
             neighbor.verifiedShards.clear();
         }
@@ -128,7 +166,7 @@ final class MemberAgreement {
 
     /** Returns whether the neighbor is in sync, also if this node has only now received what the neighbor reported. */
     boolean isInSync(Neighbor neighbor) {
-        if (isEqual(neighbor.agreedDepartedHash, departedHash.get())) {
+        if (isEqual(neighbor.agreedDepartedHash, departedHash())) {
             return true;
         }
         boolean isMatch = neighbor.reportedDepartedHash != null
@@ -205,46 +243,5 @@ final class MemberAgreement {
             isAll &= test.test(neighbor);
         }
         return isAll;
-    }
-
-    /** A hash over all shards, of which only those that have changed are hashed again. */
-    private final class CachedHash {
-        private final boolean coversLiveWrites;
-        private final @Nullable Shard[] hashedVersions = new Shard[Key.SHARDS];
-        private final long[] hashes = new long[Key.SHARDS];
-
-        CachedHash(boolean coversLiveWrites) {
-            this.coversLiveWrites = coversLiveWrites;
-        }
-
-        void clear() {
-            Arrays.fill(hashedVersions, null);
-        }
-
-        @SuppressWarnings("ReferenceEquality") // Comparing the contents would cost more than recomputing the hash.
-        long get() {
-            long sum = membersHash;
-            for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
-                Shard shard = keyspace.shard(shardNumber);
-                if (shard != hashedVersions[shardNumber]) {
-                    hashedVersions[shardNumber] = shard;
-                    hashes[shardNumber] = hashOf(shardNumber, shard);
-                }
-                sum += hashes[shardNumber];
-            }
-            return sum;
-        }
-
-        private long hashOf(int shardNumber, Shard shard) {
-            CausalContext departed = departedDots(shard);
-            if (departed.isEmpty()) {
-                return 0;
-            }
-            long[] ownedWritesHash = {0};
-            if (coversLiveWrites) {
-                shard.forEachOwnedWrite(departed, write -> ownedWritesHash[0] += write.hash());
-            }
-            return Fingerprint.of(shardNumber, departed.fingerprint(membersHash), ownedWritesHash[0]);
-        }
     }
 }

@@ -195,6 +195,7 @@ final class SendQueue {
         if (batch != null) {
             inFlightBytes -= batch.bytes;
             missedAcks = 0;
+            overdue.clear(); // They were lost, and would keep their transfers' versions in memory.
         } else {
             batch = overdue.remove(batchId);
         }

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -281,6 +283,45 @@ class ReplicationTest {
             assertThat(PNCounter.isUnsettled(write.content())).isEqualTo(PNCounter.isReset(write.content()));
         });
         assertThat(replicas(cluster.node(1), clicks)).containsOnly(1L, 2L, 8L);
+    }
+
+    /** The joiner delays the agreement, so that the first collection finds only the other node's deletion. */
+    @ParameterizedTest
+    @ValueSource(ints = {1550, 1600, 1850, 2300, 2350, 2400})
+    void a_total_that_two_nodes_have_deleted_stays_deleted_while_its_writer_is_cut_off(int millis) {
+        SimulatedCluster cluster =
+                new SimulatedCluster(millis, CrdtSettings.lan().withFlushInterval(Duration.ofMillis(50)), 3);
+        Key clicks = Handles.counter("c");
+        Key busy = new Key(SteadyLoad.beside(clicks, "busy").name(), Key.Type.COUNTER);
+        IntConsumer addAndDelete = number -> {
+            cluster.node(number).store.counterSlot(clicks).add(1);
+            cluster.node(number).store.delete(clicks);
+        };
+        IntConsumer runBusily = duration -> IntStream.range(0, duration / 50).forEach(step -> {
+            cluster.node(3).store.counterSlot(busy).add(1);
+            cluster.runFor(50 * MILLI);
+        });
+        cluster.node(2).store.counterSlot(clicks).add(100);
+        cluster.runFor(4 * SECOND + millis * 7L % 1000 * MILLI);
+        SimulatedCluster.Node joiner = cluster.start(3);
+        cluster.network().partition(List.of(cluster.node(0).id.address()), List.of(joiner.id.address()));
+        runBusily.accept(1200);
+        cluster.network().heal();
+        runBusily.accept(millis);
+
+        cluster.isolate(2);
+        addAndDelete.accept(0);
+        runBusily.accept(100);
+        addAndDelete.accept(1);
+        for (int round = 0; round < 6; round++) {
+            runBusily.accept(900);
+            addAndDelete.accept(0);
+        }
+        cluster.node(2).store.counterSlot(clicks).add(1);
+        cluster.network().heal();
+        cluster.runFor(12 * SECOND);
+
+        assertThat(cluster.node(0).store.counterSlot(clicks).value()).isEqualTo(1);
     }
 
     @Test
