@@ -15,8 +15,8 @@ import java.time.Duration;
  *     (anti-entropy). The interval grows to four times this value while no differences are found. From
  *     {@code retransmitAfter} to 1 h; default 1 s.
  * @param bufferBytes how many bytes of metadata about removed data are kept until all members have received it. A
- *     member that is unresponsive for longer is sent a list of all removed writes of each affected shard. 64 KiB to 1 GiB; default 8
- *     MiB.
+ *     member that is unresponsive for longer is sent a list of all removed writes of each affected shard. 64 KiB to 1
+ *     GiB; default 8 MiB.
  * @param maxClockDrift how far ahead another node's timestamp may be and still advance this node's hybrid logical
  *     clock. Data with a later timestamp is accepted but does not advance the clock. 1 ms to 1 h; default 60 s.
  * @param hideAfter how long a member may be unreachable before its presence entries are hidden. They reappear when the

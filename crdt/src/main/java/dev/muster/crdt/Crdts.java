@@ -394,8 +394,8 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     }
 
     /**
-     * Waits until enough members have received everything that this node has written or removed so far. With {@link Level#STORED},
-     * it instead waits until this node's writes to durable keys are in the store.
+     * Waits until enough members have received everything that this node has written or removed so far. With
+     * {@link Level#STORED}, it instead waits until this node's writes to durable keys are in the store.
      *
      * @param timeout positive and at most 100 days
      * @return a stage that fails with {@link LevelNotReached} if too few members acknowledge in time, or immediately if

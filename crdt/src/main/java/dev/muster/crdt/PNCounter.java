@@ -266,8 +266,8 @@ public record PNCounter(Shard shard, DotStore writes) {
 
     /**
      * Returns the delta with which {@code replica} garbage collects only what was already obsolete in an earlier view,
-     * which is all that it can do for a counter that is reset again and again. All members must have observed all writes
-     * of that view, and this shard must contain everything that they had written by then.
+     * which is all that it can do for a counter that is reset again and again. All members must have observed all
+     * writes of that view, and this shard must contain everything that they had written by then.
      */
     @Internal
     public Delta settledAsOf(long replica, PNCounter earlier) {

@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Queries neighbors for their causal contexts. Lost queries are not retried here; a component schedules them again if it
- * still needs a reply. A query's ID is negative and encodes its round and shard, whereas reads use positive IDs.
+ * Queries neighbors for their causal contexts. Lost queries are not retried here; a component schedules them again if
+ * it still needs a reply. A query's ID is negative and encodes its round and shard, whereas reads use positive IDs.
  */
 final class ContextQueries {
     /** Once this many queries have been sent in a tick, no further neighbor is queried. */

@@ -20,7 +20,9 @@ import java.util.stream.IntStream;
 public final class DataTransfers {
     /** What a request waits for. */
     public enum Goal {
-        /** This node has what each reachable peer had, and all that the other peers reported before they fell silent. */
+        /**
+         * This node has what each reachable peer had, and all that the other peers reported before they fell silent.
+         */
         RECEIVED,
 
         /** The same, but the timeout starts again whenever data arrives. A joining node waits for this. */

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Finds <em>stale</em> writes: those that are live on a node although it has the dot that replaced them. That can happen
- * when a record is discarded just as a member joins.
+ * Finds <em>stale</em> writes: those that are live on a node although it has the dot that replaced them. That can
+ * happen when a record is discarded just as a member joins.
  *
  * <p>Two nodes compare a hash of their live writes among the dots that both have. Each leaves out what was replaced by
  * dots that the other lacks, so the hashes match while both keep writing and deleting. If they differ, each node

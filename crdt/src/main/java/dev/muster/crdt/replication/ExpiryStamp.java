@@ -25,7 +25,9 @@ record ExpiryStamp(long millis, long hash) {
                 : value.hash();
     }
 
-    /** Returns the stamps of a key. There are several if nodes have written them concurrently, or a clock was set back. */
+    /**
+     * Returns the stamps of a key. There are several if nodes have written them concurrently, or a clock was set back.
+     */
     static List<ExpiryStamp> readAll(Shard shard, String name) {
         List<ExpiryStamp> stamps = new ArrayList<>(1);
         shard.key(HiddenKeys.expiryStamp(name)).forEachContent(content -> {

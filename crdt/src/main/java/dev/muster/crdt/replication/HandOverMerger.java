@@ -60,7 +60,9 @@ final class HandOverMerger {
         }
     }
 
-    /** The takeovers of the member that was the first before this one must have arrived, or a total could count twice. */
+    /**
+     * The takeovers of the member that was the first before this one must have arrived, or a total could count twice.
+     */
     private boolean isReady(HandOver handOver) {
         if (agreement.memberUids().contains(handOver.replica())) {
             return false;

@@ -53,7 +53,10 @@ public sealed interface ReplicationMessage {
      * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */
     record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {
-        /** The salts of the previous release are lower, which shows that it lacks {@link DigestQuery} and {@link CancelFetch}. */
+        /**
+         * The salts of the previous release are lower, which shows that it lacks {@link DigestQuery} and
+         * {@link CancelFetch}.
+         */
         static final int MIN_SALT = 1 << 14;
     }
 

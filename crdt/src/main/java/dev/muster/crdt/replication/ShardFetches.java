@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  *
  * <p>The target of a fetch is the source's {@linkplain ContextReports awaited report}, and the fetch ends when that has
  * arrived. Only the delivery of reported dots counts as progress, so later writes extend nothing. Without progress, the
- * source is asked once more, and then told to stop in favor of the next neighbor that has something to give. The timeout
- * doubles each time, because one message can take long on a slow link.
+ * source is asked once more, and then told to stop in favor of the next neighbor that has something to give. The
+ * timeout doubles each time, because one message can take long on a slow link.
  *
  * <p>Not thread safe; only the replicator uses it.
  */

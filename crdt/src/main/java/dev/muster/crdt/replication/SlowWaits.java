@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Warns of waits that take long. It surveys the current waits at an interval, and reports those that it has seen before.
- * Not thread safe; only the replicator uses it.
+ * Warns of waits that take long. It surveys the current waits at an interval, and reports those that it has seen
+ * before. Not thread safe; only the replicator uses it.
  */
 final class SlowWaits {
     private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(5);

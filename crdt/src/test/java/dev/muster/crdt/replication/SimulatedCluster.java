@@ -52,7 +52,9 @@ public final class SimulatedCluster {
     /** The capabilities of nodes that start from now on. */
     MemberCapabilities capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of()));
 
-    /** The limits of nodes that start from now on. By default, they take over the counters of departed replicas at once. */
+    /**
+     * The limits of nodes that start from now on. By default, they take over the counters of departed replicas at once.
+     */
     ReplicationLimits limits;
 
     final SimulatedLog log;

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node with the first version of the handshake, or without the role of a caretaker, stands in for one that is too old. */
+/**
+ * A node with the first version of the handshake, or without the role of a caretaker, stands in for one that is too
+ * old.
+ */
 @Tag("real-time")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
