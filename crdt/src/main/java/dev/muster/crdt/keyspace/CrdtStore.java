@@ -461,15 +461,12 @@ public final class CrdtStore implements Keyspace {
      * Until the node has synchronized with all members, it conservatively returns the whole token.
      */
     public SessionToken missingPartOf(SessionToken token) {
-        SettledReplicas settledNow = settled;
-        if (settledNow == null) {
+        if (settled == null) {
             return token;
         }
         SortedMap<Integer, CausalContext> missing = new TreeMap<>(token.seen());
         missing.entrySet()
-                .removeIf(part -> settledNow
-                        .missingDots(part.getValue(), shard(part.getKey()).context())
-                        .isEmpty());
+                .removeIf(part -> part.getValue().leq(shard(part.getKey()).context()));
         return missing.isEmpty() ? SessionToken.NONE : new SessionToken(missing, 0);
     }
 

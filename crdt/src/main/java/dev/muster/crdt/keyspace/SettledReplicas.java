@@ -1,6 +1,5 @@
 package dev.muster.crdt.keyspace;
 
-import dev.muster.crdt.causal.CausalContext;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -15,16 +14,5 @@ import java.util.TreeSet;
 public record SettledReplicas(SortedSet<Long> replicas) {
     public SettledReplicas {
         replicas = Collections.unmodifiableSortedSet(new TreeSet<>(replicas));
-    }
-
-    /**
-     * Returns the required dots that are not in {@code seen}. No more writes can arrive from these departed replicas,
-     * so gaps in their sequences do not count as missing.
-     */
-    public CausalContext missingDots(CausalContext required, CausalContext seen) {
-        CausalContext missing = required.subtract(seen);
-        return missing.isEmpty()
-                ? missing
-                : missing.subtract(seen.subtract(seen.without(replicas)).filled());
     }
 }

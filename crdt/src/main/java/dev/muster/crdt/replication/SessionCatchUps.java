@@ -3,7 +3,6 @@ package dev.muster.crdt.replication;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.keyspace.Keyspace;
-import dev.muster.crdt.keyspace.SettledReplicas;
 import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -108,11 +107,9 @@ final class SessionCatchUps {
     }
 
     private Map<Integer, CausalContext> findMissingDots(Map<Integer, CausalContext> required) {
-        SettledReplicas settled = garbageCollector.settledReplicas();
         Map<Integer, CausalContext> missing = new TreeMap<>();
         required.forEach((shard, dots) -> {
-            CausalContext seen = keyspace.shard(shard).context();
-            CausalContext remaining = settled == null ? dots.subtract(seen) : settled.missingDots(dots, seen);
+            CausalContext remaining = dots.subtract(keyspace.shard(shard).context());
             if (!remaining.isEmpty()) {
                 missing.put(shard, remaining);
             }

@@ -161,6 +161,24 @@ class SessionTest {
     }
 
     @Test
+    void a_lost_write_is_reported_as_lost_although_a_later_one_of_its_node_has_arrived() {
+        SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 2);
+        cluster.runFor(4 * SECOND);
+        cluster.isolate(1);
+        add(cluster.node(1), 1);
+        cluster.runFor(30 * MILLI);
+        cluster.network().heal();
+        add(cluster.node(1), 2);
+        SessionToken token = token(cluster.node(1));
+        cluster.runFor(30 * MILLI);
+
+        cluster.crash(1);
+
+        assertThat(catchUp(cluster, cluster.node(0), token).isUnsatisfiable()).isTrue();
+        assertThat(elements(cluster.node(0))).containsExactly(2);
+    }
+
+    @Test
     void forged_tokens_wait_in_bounded_numbers_and_cause_little_traffic() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
         cluster.runFor(4 * SECOND);
