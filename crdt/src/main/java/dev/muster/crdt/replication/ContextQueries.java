@@ -51,6 +51,7 @@ final class ContextQueries {
             from.onContextReported(nowNanos, shard, round, reply.context());
             if (round != ContextReports.NO_ROUND) {
                 from.reports.shardsToQuery.clear(shard);
+                from.queue.setNeighborJoining(reply.isJoining());
                 join.onContextReply(from.node, shard, reply);
             }
         }

@@ -11,9 +11,11 @@ import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -59,11 +61,13 @@ final class SendQueue {
 
     private final TreeMap<Integer, CausalContext> pendingByShard = new TreeMap<>();
     private final NavigableSet<Integer> shardsToSweep = new TreeSet<>();
+    private final Set<Integer> fetchedShards = new HashSet<>();
     private final TreeMap<Integer, ShardTransfer> transfers = new TreeMap<>();
     private final TreeMap<Long, Batch> inFlight = new TreeMap<>();
     /** The batches that have timed out. On a slow link their acknowledgments still arrive, and still count. */
     private final TreeMap<Long, Batch> overdue = new TreeMap<>();
 
+    private boolean isNeighborJoining;
     private long inFlightBytes;
     private long lastBatchId;
     private int lastSentShard = -1;
@@ -89,6 +93,20 @@ final class SendQueue {
     /** Queues those of the dots that the neighbor neither has nor is about to receive. */
     void addUnlessInFlight(int shard, CausalContext dots) {
         addPending(shard, dots.subtract(inFlightDots(shard)));
+    }
+
+    /** Queues all that the neighbor lacks of a shard, because it has asked for it. */
+    void addFetched(int shard, CausalContext dots) {
+        fetchedShards.add(shard);
+        addUnlessInFlight(shard, dots);
+    }
+
+    /**
+     * Notes whether the neighbor is joining. A sweep comes with all data of its shard, which such a neighbor is fetching
+     * from one member, so it gets no sweep unless it asks. It fetches the dots that would have needed one later.
+     */
+    void setNeighborJoining(boolean isJoining) {
+        isNeighborJoining = isJoining;
     }
 
     /** Queues a sweep of the shard, because the neighbor may hold writes that are dead here. */
@@ -286,16 +304,21 @@ final class SendQueue {
             pendingByShard.remove(shard);
             Shard version = keyspace.shard(shard);
             boolean mustSweep = shardsToSweep.remove(shard);
+            boolean isFetched = fetchedShards.remove(shard);
             Delta delta = version.delta(pending, remainingBytes());
             CausalContext context = delta.context();
             if (!mustSweep && pending.leq(context)) {
                 add(new Part(shard, pending, context, null), delta, delta.sizeBytes());
                 return;
             }
-            ShardTransfer transfer = !mustSweep && ShardTransfer.areRecordsComplete(version, pending)
-                    ? ShardTransfer.ofRecorded(version, pending)
-                    : ShardTransfer.withSweep(
-                            version, seenDots(shard), inFlightDots(shard), limits.contextRuns() / 2, isDurable);
+            boolean needsSweep = mustSweep || !ShardTransfer.areRecordsComplete(version, pending);
+            if (needsSweep && isNeighborJoining && !isFetched) {
+                return;
+            }
+            ShardTransfer transfer = needsSweep
+                    ? ShardTransfer.withSweep(
+                            version, seenDots(shard), inFlightDots(shard), limits.contextRuns() / 2, isDurable)
+                    : ShardTransfer.ofRecorded(version, pending);
             if (!transfer.isFinished()) {
                 transfers.put(shard, transfer);
             }

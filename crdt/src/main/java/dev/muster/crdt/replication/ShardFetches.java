@@ -149,7 +149,7 @@ final class ShardFetches {
     void onFetchMissing(long nowNanos, Neighbor from, ReplicationMessage.FetchMissing theirs) {
         Shard shard = keyspace.shard(theirs.shard());
         from.onContextReported(nowNanos, theirs.shard(), ContextReports.NO_ROUND, theirs.context());
-        from.queue.addUnlessInFlight(theirs.shard(), shard.context());
+        from.queue.addFetched(theirs.shard(), shard.context());
         if (shard.context().equals(theirs.context())
                 && shard.hash(theirs.salt()) != theirs.hash()
                 && !from.queue.isTransferring(theirs.shard())) {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link LoadSchedule}, and verifies that it fails under rules that work only in a cluster that falls quiet. */
 class ConvergenceUnderLoadTest {
@@ -35,6 +36,13 @@ class ConvergenceUnderLoadTest {
     @Test
     void every_write_join_flush_and_clean_up_completes_in_time_while_all_nodes_keep_writing() {
         run(IntStream.range(FIRST_SEED, FIRST_SEED + SEEDS));
+    }
+
+    /** In the first three, a member's records overflow during a join. In the last, a token covers a gap. */
+    @ParameterizedTest
+    @ValueSource(ints = {3400, 6489, 7929, 5366})
+    void rare_schedules_pass(int seed) {
+        new LoadSchedule(seed).run();
     }
 
     @Test
@@ -109,7 +117,7 @@ class ConvergenceUnderLoadTest {
                     if (message instanceof Summary && neighbor != null && neighbor.queue.isTransferring(shard)) {
                         read(neighbor.queue, "transfers", Map.class).remove(shard);
                         read(neighbor.queue, "seenByShard", Map.class).remove(shard);
-                        neighbor.queue.addPending(shard, at.store.shard(shard).context());
+                        neighbor.queue.addFetched(shard, at.store.shard(shard).context());
                     }
                     return message;
                 }),

@@ -276,6 +276,8 @@ final class LoadSchedule {
         SteadyLoad.remove(writer, STALE, content);
         Shard shard = writer.store.shard(STALE.shard());
         long last = shard.context().last(writer.id.uid());
+        // A third node gets the effect, so that it is not lost if the writer stops.
+        serving.get(2).store.join(STALE.shard(), shard.delta(CausalContext.of(writer.id.uid(), last, last), 1));
         stale.store.join(STALE.shard(), new Delta(List.of(), List.of(), CausalContext.of(writer.id.uid(), last, last)));
         writer.store.dropReplacements(
                 STALE.shard(),
