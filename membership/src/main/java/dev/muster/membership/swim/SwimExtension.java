@@ -6,6 +6,7 @@ import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
+import dev.muster.membership.connection.ConnectionMonitor;
 import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
 import dev.muster.membership.wire.ControlFrame;
@@ -63,7 +64,8 @@ public final class SwimExtension implements Extension {
     private final Optional<Running> running;
 
     /** The components that exist only if SWIM is enabled. */
-    private record Running(NodeId self, SwimView view, ControlTransport transport, ActorRef actor) {}
+    private record Running(
+            NodeId self, SwimView view, ControlTransport transport, ConnectionMonitor connections, ActorRef actor) {}
 
     SwimExtension(ExtendedActorSystem system) {
         Config config = system.settings().config();
@@ -114,6 +116,7 @@ public final class SwimExtension implements Extension {
         return running.map(swim -> {
                     SortedMap<String, Long> counts = new TreeMap<>(swim.view().counts());
                     counts.putAll(swim.transport().counters());
+                    counts.putAll(swim.connections().counters());
                     return new SwimMetrics(counts);
                 })
                 .orElse(SwimMetrics.NONE);
@@ -199,7 +202,10 @@ public final class SwimExtension implements Extension {
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
         system.registerOnTermination(() -> SwimAccess.unregister(system.eventStream()));
         ClusterPacer.startIfNeeded(cluster, view);
-        return new Running(self, view, transport, actor);
+        ConnectionMonitor connections = ConnectionMonitor.of(system);
+        connections.start(config.getDuration(
+                "muster.downing." + SwimConfig.readProfileName(config, "muster.downing") + ".lease"));
+        return new Running(self, view, transport, connections, actor);
     }
 
     /**

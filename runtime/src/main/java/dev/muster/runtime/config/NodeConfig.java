@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
+import dev.muster.membership.connection.ConnectionStamps;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.membership.swim.ClusterPace;
@@ -39,8 +40,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -55,6 +58,7 @@ public final class NodeConfig {
 
     private static final String FIXED_ORIGIN = "the node's settings";
     private static final String PROFILE_ORIGIN = "muster.profile";
+    private static final String ARTERY = "pekko.remote.artery.advanced.";
     private static final String ROLES = "pekko.cluster.roles";
 
     public static final String DURABLE_KEYS = "muster.durable-keys";
@@ -117,10 +121,28 @@ public final class NodeConfig {
                 .withFallback(ConfigFactory.parseMap(store.pekkoDefaults()))
                 .withFallback(merged)
                 .resolve();
-        Config config = hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced;
+        Config config = withConnectionRecovery(hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced);
         return DirectConnections.areDirect(config)
                 ? config
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
+    }
+
+    /**
+     * Keeps the stamps beside the application's own instruments, and reconnects quickly. Artery connects only when it has
+     * a message to send, so a peer that stays down costs at most one attempt per message. Artery terminates the actor
+     * system after a few restarts in a row, so the short backoff applies only where that limit can be lifted too.
+     */
+    private static Config withConnectionRecovery(Config config) {
+        Set<String> instruments = new LinkedHashSet<>(config.getStringList(ARTERY + "instruments"));
+        instruments.add(ConnectionStamps.class.getName());
+        Map<String, Object> values = new LinkedHashMap<>(Map.of(ARTERY + "instruments", List.copyOf(instruments)));
+        if (isDefault(config, ARTERY + "outbound-max-restarts")) {
+            values.put(ARTERY + "outbound-max-restarts", Integer.MAX_VALUE);
+            if (isDefault(config, ARTERY + "outbound-restart-backoff")) {
+                values.put(ARTERY + "outbound-restart-backoff", "50 ms");
+            }
+        }
+        return ConfigFactory.parseMap(values).withFallback(config);
     }
 
     /** Returns whether a value of the built configuration is one that the application cannot override. */
@@ -130,10 +152,12 @@ public final class NodeConfig {
 
     /** An application that sets any of these timings gets all of them exactly as they are configured. */
     private static boolean hasDefaultPace(Config config) {
-        return ClusterPace.KEYS.stream().allMatch(key -> {
-            ConfigOrigin origin = config.getValue(key).origin();
-            return origin.description().equals(PROFILE_ORIGIN) || "reference.conf".equals(origin.resource());
-        });
+        return ClusterPace.KEYS.stream().allMatch(key -> isDefault(config, key));
+    }
+
+    private static boolean isDefault(Config config, String key) {
+        ConfigOrigin origin = config.getValue(key).origin();
+        return origin.description().equals(PROFILE_ORIGIN) || "reference.conf".equals(origin.resource());
     }
 
     /**

@@ -29,7 +29,8 @@ public final class PekkoLog extends Slf4jLogger {
         String line = LogSanitizer.sanitize(text);
         String source = event.logClass().getName();
         boolean isRoutine = (event instanceof Logging.Info && RoutineLogFilter.isRoutineInfo(source, line))
-                || (event instanceof Logging.Error && RoutineLogFilter.isRoutineError(source, line))
+                || (event instanceof Logging.Error failed
+                        && RoutineLogFilter.isRoutineError(source, line, failed.cause()))
                 || (event instanceof Logging.Warning && RoutineLogFilter.isRoutineWarning(source, line));
         if (isRoutine) {
             return new Logging.Debug2(event.logSource(), event.logClass(), line, event.mdc());

@@ -1,8 +1,10 @@
 package dev.muster.runtime.log;
 
+import dev.muster.membership.connection.ConnectionStamps;
 import dev.muster.membership.wire.Pure;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes the messages that Pekko logs during a normal start, shutdown or failover, so that they can be demoted to
@@ -42,9 +44,11 @@ public final class RoutineLogFilter {
             Pattern.compile(".*: Dropping \\[\\d+] buffered messages to shard .* during hand off .*"),
             // A node that has no shards yet, or has handed them all off, was queried for its shards.
             Pattern.compile(".*: Shard region had zero shards to gather metadata from.*"),
-            // A connection closed because the node at either end stopped. A failed TLS handshake has a different cause
-            // and does not match.
-            Pattern.compile("\\[outbound connection to .*] Upstream failed, cause: StreamTcpException: .*"),
+            // A connection broke, was replaced, or closed because the node at either end stopped. Muster resends its
+            // messages, and reports that. A failed TLS handshake has a different cause and does not match.
+            Pattern.compile(
+                    "\\[outbound connection to .*] Upstream failed, cause: (StreamTcpException|Association\\$OutboundStreamStopIdleSignal\\$).*"),
+            Pattern.compile("Outbound message stream to .* failed\\. Restarting it\\. \\S*StreamTcpException: .*"),
             // The member has been downed, which Muster has already logged.
             Pattern.compile(".* - Marking node as UNREACHABLE \\[Member\\(.*, Down\\)].*"),
             Pattern.compile("Association to .* is irrecoverably failed\\. .* Reason: Cluster member removed, .*"));
@@ -65,9 +69,10 @@ public final class RoutineLogFilter {
                         .anyMatch(pattern -> pattern.matcher(text).matches());
     }
 
-    /** Returns whether an ERROR message from the given logger only reports a retry. */
-    public static boolean isRoutineError(String loggerName, String text) {
-        return isRoutineWarning(loggerName, text)
-                && COORDINATOR_RETRY.matcher(text).matches();
+    /** Returns whether an ERROR message from the given logger only reports a retry or an intended drop. */
+    public static boolean isRoutineError(String loggerName, String text, @Nullable Throwable cause) {
+        return (isRoutineWarning(loggerName, text)
+                        && COORDINATOR_RETRY.matcher(text).matches())
+                || (text.startsWith("Failed to deserialize message from") && ConnectionStamps.isIntendedDrop(cause));
     }
 }

@@ -1,0 +1,178 @@
+package dev.muster.membership.connection;
+
+import dev.muster.membership.connection.PeerConnections.Connection;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.PerSystemExtensionId;
+import dev.muster.membership.wire.ControlFrame;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.UniqueAddress;
+import org.apache.pekko.remote.artery.ArteryTransport;
+import org.apache.pekko.remote.artery.Association;
+import org.apache.pekko.remote.artery.AssociationState;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs a {@link ConnectionProgress} for each outbound connection of a node, and performs its actions. Until it is
+ * started, it knows no peer, so no message is stamped. Thread safe.
+ */
+public final class ConnectionMonitor implements Extension {
+    private static final Logger LOG = OneLineLogger.of(ConnectionMonitor.class);
+    private static final PerSystemExtensionId<ConnectionMonitor> ID =
+            new PerSystemExtensionId<>(ConnectionMonitor::new);
+
+    /** Requests an acknowledgment. Only its stamp matters, so no actor receives it. */
+    static final ControlFrame REQUEST = ControlFrame.of(new byte[1]);
+    /** Carries the acknowledgment in its stamp. */
+    static final ControlFrame ANSWER = ControlFrame.of(new byte[1]);
+
+    private static final String NOBODY = "/system/muster-connections";
+
+    private final ExtendedActorSystem system;
+    private final Map<Long, PeerConnections> peersByUid = new ConcurrentHashMap<>();
+    private final LongAdder replacements = new LongAdder();
+    private final LongAdder lateMessages = new LongAdder();
+    private volatile @Nullable ArteryTransport artery;
+    private volatile long selfUid;
+
+    private ConnectionMonitor(ExtendedActorSystem system) {
+        this.system = system;
+    }
+
+    public static ConnectionMonitor of(ClassicActorSystemProvider system) {
+        return ID.get(system);
+    }
+
+    /** Starts monitoring, if the actor system uses Artery. Must be called at most once. */
+    public void start(Duration lease) {
+        if (system.provider() instanceof RemoteActorRefProvider provider
+                && provider.transport() instanceof ArteryTransport transport) {
+            selfUid = transport.localAddress().uid();
+            artery = transport;
+            Duration interval = ConnectionProgress.tickInterval(lease);
+            // If Artery's threads are starved, the ticks wait too.
+            String dispatcher = transport.settings().Advanced().Dispatcher();
+            system.scheduler()
+                    .scheduleWithFixedDelay(
+                            interval,
+                            interval,
+                            () -> tick(transport),
+                            system.dispatchers().lookup(dispatcher));
+        }
+    }
+
+    /** Returns the counters, keyed by the names that {@code SwimMetrics} documents. */
+    public Map<String, Long> counters() {
+        return Map.of("connections-replaced", replacements.sum(), "late-messages-dropped", lateMessages.sum());
+    }
+
+    void onLateMessage() {
+        lateMessages.increment();
+    }
+
+    long selfUid() {
+        return selfUid;
+    }
+
+    /** Returns the process that last completed a handshake from this address, if any. */
+    @Nullable
+    PeerConnections peerAt(Address address) {
+        ArteryTransport transport = artery;
+        return transport == null ? null : peerOf(transport.association(address));
+    }
+
+    /** Returns the process with this uid, if it has completed a handshake. */
+    @Nullable
+    PeerConnections peerWithUid(long uid) {
+        PeerConnections known = peersByUid.get(uid);
+        ArteryTransport transport = artery;
+        if (known != null || transport == null) {
+            return known;
+        }
+        Association association = transport.association(uid);
+        PeerConnections peer = association == null ? null : peerOf(association);
+        return peer != null && peer.peer.uid() == uid ? peer : null;
+    }
+
+    private @Nullable PeerConnections peerOf(Association association) {
+        AssociationState state = association.associationState();
+        if (state.uniqueRemoteAddress().isEmpty()) {
+            return null;
+        }
+        UniqueAddress peer = state.uniqueRemoteAddress().get();
+        PeerConnections known = peersByUid.get(peer.uid());
+        return known != null || state.isQuarantined()
+                ? known
+                : peersByUid.computeIfAbsent(peer.uid(), uid -> new PeerConnections(peer));
+    }
+
+    /** Sends a frame on one of the connections. Only an actor selection puts it on the control connection. */
+    void send(PeerConnections peer, Connection connection, ControlFrame frame) {
+        String path = peer.peer.address() + NOBODY;
+        if (connection.isControl) {
+            system.actorSelection(path).tell(frame, ActorRef.noSender());
+        } else {
+            system.provider().resolveActorRef(path).tell(frame, ActorRef.noSender());
+        }
+    }
+
+    private void tick(ArteryTransport transport) {
+        for (PeerConnections peer : peersByUid.values()) {
+            try {
+                Association association = transport.association(peer.peer.uid());
+                if (association == null
+                        || association.associationState().isQuarantined()
+                        || peerOf(association) != peer) {
+                    peersByUid.remove(peer.peer.uid());
+                } else if (peer.stampsReceived.get() != 0) {
+                    int stamps = peer.stampsReceived.get();
+                    boolean isHeard = stamps != peer.stampsAtLastTick;
+                    peer.stampsAtLastTick = stamps;
+                    check(peer, peer.control, association, isHeard);
+                    check(peer, peer.messages, association, isHeard);
+                }
+            } catch (RuntimeException failure) { // It would cancel the timer.
+                if (!transport.isShutdown()) {
+                    LOG.warn("Failed to check the connections to [{}]", peer.peer.address(), failure);
+                }
+            }
+        }
+    }
+
+    private void check(PeerConnections peer, Connection connection, Association association, boolean isHeard) {
+        int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
+        switch (connection.progress.tick(
+                connection.sent.get(), acknowledged, connection.maxBytes.getAndSet(0), isHeard)) {
+            case NONE -> {}
+            case REQUEST -> send(peer, connection, REQUEST);
+            case REQUEST_ON_BOTH -> {
+                send(peer, peer.control, REQUEST);
+                send(peer, peer.messages, REQUEST);
+            }
+            case REPLACE -> {
+                connection.generation.incrementAndGet();
+                ArteryConnections.abort(association, connection.isControl);
+                replacements.increment();
+                connection.isReportPending = true;
+            }
+        }
+        // A peer that is never heard from again has failed, which the failure detector reports.
+        if (connection.isReportPending && isHeard) {
+            connection.isReportPending = false;
+            LOG.warn(
+                    "Replaced the {} connection to [{}], because it had stopped delivering. If this recurs, check that"
+                            + " node for pauses, and the firewalls and proxies in between",
+                    connection.isControl ? "control" : "message",
+                    peer.peer.address());
+        }
+    }
+}
