@@ -7,13 +7,22 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A TCP proxy that forwards connections from one loopback port to another. */
 final class Relay implements AutoCloseable {
+    /** The fifth byte of a connection between nodes without TLS is its kind. */
+    static final int CONTROL = 1;
+
+    static final int MESSAGES = 2;
+
     private final int target;
+    private final Map<Socket, Integer> kinds = new ConcurrentHashMap<>();
+    private final Map<Socket, CompletableFuture<Void>> stalls = new ConcurrentHashMap<>();
     private final List<Socket> open = new CopyOnWriteArrayList<>();
     private final AtomicLong relayed = new AtomicLong();
     private volatile ServerSocket server;
@@ -47,6 +56,17 @@ final class Relay implements AutoCloseable {
 
     void resume() {
         passing.complete(null);
+    }
+
+    /** Stalls the open connections of one kind, but no later one. The result delivers what they have held back. */
+    Runnable stallOpenConnections(int kind) {
+        CompletableFuture<Void> stall = new CompletableFuture<>();
+        kinds.forEach((socket, its) -> {
+            if (its == kind) {
+                stalls.put(socket, stall);
+            }
+        });
+        return () -> stall.complete(null);
     }
 
     /** Returns the number of bytes forwarded in both directions. */
@@ -83,6 +103,8 @@ final class Relay implements AutoCloseable {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                kinds.putIfAbsent(from, (int) buffer[4]);
+                stalls.getOrDefault(from, passing).join();
                 passing.join();
                 relayed.addAndGet(count);
                 out.write(buffer, 0, count);

@@ -82,7 +82,7 @@ class ShardingLayersTest {
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            testkit.simulation
-            runtime.node:           limit.RateLimitStats
+            runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats
             runtime.overload:       foundation.codec.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
             runtime.store:          core.journal

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  * Indicates that an ask got no reply within its timeout, or that the node it was sent to was removed from the cluster
  * first.
  *
- * <p>The outcome is unknown: the request may have run, and may still run later. Retry only if the request is safe to
- * run twice, or send it with an {@linkplain EntityRef#once(String) idempotency key}. The message names the entity, the
- * request, the shard, its owner and any known cause of the delay.
+ * <p>If the request was still waiting on the caller's node, the {@link #outcome()} is {@code NOT_APPLIED}. Otherwise it
+ * is unknown: the request may have run, and may still run later. Then retry only if the request is safe to run twice, or
+ * send it with an {@linkplain EntityRef#once(String) idempotency key}. The message names the entity, the request, the
+ * shard, its owner and any known cause of the delay.
  */
 public final class AskTimeout extends EntityException {
     private static final long serialVersionUID = 1L;
@@ -51,8 +52,8 @@ public final class AskTimeout extends EntityException {
     }
 
     /**
-     * Creates an exception for a request whose outcome is known although it timed out. The Java client reports
-     * {@link RequestOutcome#NOT_APPLIED} for a query.
+     * Creates an exception for a request whose outcome is known although it timed out, such as one that was never sent.
+     * The Java client also reports {@link RequestOutcome#NOT_APPLIED} for a query.
      */
     public AskTimeout(Circumstances circumstances, RequestOutcome outcome) {
         super(FailureReason.TIMEOUT, Objects.requireNonNull(outcome, "outcome"), circumstances.toMessage());

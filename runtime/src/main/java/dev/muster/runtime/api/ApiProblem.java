@@ -9,6 +9,7 @@ import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Json;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.foundation.json.FailureProblem;
@@ -133,7 +134,14 @@ public final class ApiProblem extends RuntimeException {
             } else if (typed.reason() == FailureReason.UNSERIALIZABLE) {
                 log(Level.WARN, "A call to the HTTP API failed", failure);
             }
-            problem = FailureProblem.of(typed, FailureProblem.Place.API, rejectionStatuses);
+            // Clients retry a command that was not applied only if the node reports that it is unavailable.
+            boolean wasNeverSent = effects != Effects.NONE
+                    && typed.reason() == FailureReason.TIMEOUT
+                    && typed.outcome() == RequestOutcome.NOT_APPLIED;
+            problem = FailureProblem.of(
+                    wasNeverSent ? new NotOwner(String.valueOf(typed.getMessage())) : typed,
+                    FailureProblem.Place.API,
+                    rejectionStatuses);
         } else {
             log(Level.WARN, "A call to the HTTP API failed", failure);
             problem = withoutCause(ProblemType.ENTITY_FAILED);

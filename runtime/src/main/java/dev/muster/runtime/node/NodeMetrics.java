@@ -22,6 +22,7 @@ import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
 import dev.muster.sharding.cluster.placement.ShardMoveStats;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.limit.RateLimitStats;
 import java.lang.management.ManagementFactory;
@@ -289,8 +290,12 @@ public final class NodeMetrics {
                 counters.unsent());
         add(
                 "muster_delivery_lost_total",
-                "Requests and replies to this node that were lost with a broken connection.",
+                "Requests and replies from an earlier version of Muster that were lost with a broken connection.",
                 counters.lostOnTheWay());
+        add(
+                "muster_delivery_resent_total",
+                "Requests and replies that this node sent again after a broken connection.",
+                ShardingStats.of(node.system()).resentMessages.sum());
         add(
                 "muster_delivery_held",
                 "Messages buffered on this node until the owner of their shard is known.",

@@ -191,13 +191,6 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         return balance(hosted, excludeHosts(peers, evacuated), rebalanceInProgress);
     }
 
-    /** Returns whether a region should hand off all its shards because its node has lost the store. */
-    boolean shouldEvacuate(ActorRef region, Map<ActorRef, IndexedSeq<String>> allocations) {
-        Set<String> registered = shardsByAddress(allocations).keySet();
-        return hostsToEvacuate(hostingMembers(cluster.state(), typeName, registered), registered)
-                .contains(addressOf(region));
-    }
-
     /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */
     private List<String> hostsToEvacuate(List<PlacementMember> peers, Set<String> registered) {
         return cluster.state().getUnreachable().isEmpty()

@@ -18,6 +18,7 @@ import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
@@ -43,6 +44,7 @@ import scala.PartialFunction;
 import scala.Product;
 import scala.collection.immutable.IndexedSeq;
 import scala.collection.immutable.Seq;
+import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.DurationConverters;
 import scala.runtime.BoxedUnit;
 
@@ -57,7 +59,7 @@ import scala.runtime.BoxedUnit;
  *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
- *   <li>It repeats a hand-off from a node without the store as soon as it times out.
+ *   <li>Its {@link HandOffWorker}s repeat their messages.
  * </ul>
  *
  * <p>As in Pekko, a shard's home is published only after its write has succeeded. Queries are answered from
@@ -68,6 +70,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final ConsistentHashAllocation allocation;
+    private final FiniteDuration handOffTimeout;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
     /** Unallocated shards that need a home. */
@@ -93,6 +96,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
             Option<RememberEntitiesProvider> rememberedShards) {
         super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
+        this.handOffTimeout = settings.tuningParameters().handOffTimeout();
     }
 
     /** Keeps Pekko's class as the logger name, because all messages logged here come from Pekko. */
@@ -128,7 +132,6 @@ final class CoordinatorActor extends DDataShardCoordinator {
     public PartialFunction<Object, BoxedUnit> active() {
         return ReceiveBuilder.create()
                 .match(Product.class, this::isRebalanceTickDuringDrain, tick -> {})
-                .match(Product.class, this::isEvacuationTimeout, done -> repeatHandOff((String) done.productElement(0)))
                 .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
                 .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
                 .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
@@ -149,25 +152,29 @@ final class CoordinatorActor extends DDataShardCoordinator {
                 && message.productPrefix().equals("RebalanceTick");
     }
 
-    /** Matches Pekko's private {@code RebalanceDone(shard, ok)} by name. */
-    private boolean isEvacuationTimeout(Product message) {
-        if (!message.productPrefix().equals("RebalanceDone") || (Boolean) message.productElement(1)) {
-            return false;
+    @Override
+    public void continueRebalance(scala.collection.immutable.Set<String> shards) {
+        for (String shard : asJava(shards)) {
+            if (state().shards().contains(shard)) {
+                startHandOff(shard, state().shards().apply(shard), true);
+            }
         }
-        Option<ActorRef> region = state().shards().get((String) message.productElement(0));
-        return region.isDefined() && allocation.shouldEvacuate(region.get(), eligibleRegions(state()));
     }
 
-    /**
-     * A shard that fails to load its remembered entities stops without confirming the hand-off. Pekko would publish
-     * its old home, which would start it again, so that every later hand-off would fail in the same way.
-     */
-    private void repeatHandOff(String shard) {
-        var waitingRegions = rebalanceInProgress();
-        rebalanceWorkers_$eq(rebalanceWorkers().excl(sender()).toSet());
-        rebalanceInProgress_$eq(scala.collection.immutable.Map.from(waitingRegions.removed(shard)));
-        continueRebalance(asScala(List.of(shard)).toSet());
-        rebalanceInProgress_$eq(waitingRegions);
+    private void startHandOff(String shard, ActorRef owner, boolean isRebalance) {
+        if (rebalanceInProgress().contains(shard)) {
+            return;
+        }
+        String type = typeName();
+        scala.collection.immutable.Set<ActorRef> regions =
+                state().regions().keySet().concat(state().regionProxies()).toSet();
+        Props worker = Props.create(
+                        HandOffWorker.class,
+                        () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
+                .withDispatcher(context().props().dispatcher());
+        rebalanceInProgress_$eq(scala.collection.immutable.Map.from(
+                rebalanceInProgress().updated(shard, asScala(Set.<ActorRef>of()).<ActorRef>toSet())));
+        rebalanceWorkers_$eq(rebalanceWorkers().incl(context().actorOf(worker)).toSet());
     }
 
     private void identifyRegion(Member member) {
@@ -318,7 +325,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     @Override
     public void shutdownShards(ActorRef region, scala.collection.immutable.Set<String> shards) {
         if (eligibleRegions(state()).isEmpty()) {
-            super.shutdownShards(region, shards);
+            asJava(shards).forEach(shard -> startHandOff(shard, region, false));
             return;
         }
         drainSchedules.put(region, new DrainSchedule(shards.size(), System.nanoTime()));
@@ -332,7 +339,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         drainSchedules.forEach((region, schedule) -> {
             List<String> group =
                     schedule.nextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
-            super.shutdownShards(region, asScala(group).toSet());
+            group.forEach(shard -> startHandOff(shard, region, false));
         });
     }
 

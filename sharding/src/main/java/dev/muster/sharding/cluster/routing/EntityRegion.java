@@ -309,18 +309,19 @@ public final class EntityRegion implements EntityGateway {
         NodeId owner = router.owner();
         NodeId sentTo = ask.sentTo();
         Duration waited = ask.elapsed();
-        String progress =
-                sentTo == null ? router.describeProgress(ask.entityId(), owner) : describeRemoteProgress(sentTo);
+        String progress = sentTo == null ? router.describeProgress(ask, owner) : describeRemoteProgress(sentTo);
         String rejectionReason = ask.lastRejectionReason();
-        return new AskTimeout(new AskTimeout.Circumstances(
-                typeContext.typeName() + " [" + ask.entityId() + "]",
-                WireNames.displayName(ask.requestClass()),
-                waited.compareTo(ask.timeout()) < 0 ? waited : ask.timeout(),
-                router.shard().toString(),
-                owner == null ? null : owner.address(),
-                rejectionReason == null
-                        ? progress
-                        : "at first " + rejectionReason + (progress.isEmpty() ? "" : "; then " + progress)));
+        return new AskTimeout(
+                new AskTimeout.Circumstances(
+                        typeContext.typeName() + " [" + ask.entityId() + "]",
+                        WireNames.displayName(ask.requestClass()),
+                        waited.compareTo(ask.timeout()) < 0 ? waited : ask.timeout(),
+                        router.shard().toString(),
+                        owner == null ? null : owner.address(),
+                        rejectionReason == null
+                                ? progress
+                                : "at first " + rejectionReason + (progress.isEmpty() ? "" : "; then " + progress)),
+                ask.outcomeAfterExpiry());
     }
 
     private String describeRemoteProgress(NodeId sentTo) {

@@ -152,12 +152,11 @@ final class GracefulLeave {
                                 .anyMatch(region -> region.heldMessageCount() > 0
                                         && hasNextOwner(region.typeContext().typeName()))
                         || stayingMembers().stream()
-                                .anyMatch(other -> node.streamsTo(other).queuedCount() > 0));
+                                .anyMatch(other -> !node.streamsTo(other).isDelivered()));
     }
 
     private long countUndelivered() {
-        return node.counters().undeliveredRequests.sum()
-                + node.counters().unsentRequests.sum();
+        return node.counters().undeliveredRequests.sum();
     }
 
     /** Nobody reads the metrics of a stopped node, so the total is logged. */
@@ -175,6 +174,10 @@ final class GracefulLeave {
                     "Dropped [{}] queued messages during the shutdown, because they could be neither handled nor passed on in time",
                     dropped);
         }
+    }
+
+    boolean isLeaving() {
+        return isLeaving;
     }
 
     /** Returns whether this node has started to hand off all its shards to other members. */

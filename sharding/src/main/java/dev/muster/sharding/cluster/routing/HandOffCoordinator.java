@@ -31,6 +31,7 @@ final class HandOffCoordinator {
 
     private final String typeName;
     private final Executor afterRoundTimeout;
+    private final Executor afterRepeatInterval;
     private final BiConsumer<String, PrepareHandOff> sendToOwner;
 
     @GuardedBy("this")
@@ -74,6 +75,7 @@ final class HandOffCoordinator {
             String typeName, NodeThreads threads, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
         this.typeName = typeName;
         this.afterRoundTimeout = threads.delayed(ROUND_TIMEOUT, executor);
+        this.afterRepeatInterval = threads.delayed(ShardingNode.HAND_OFF_REPEAT_INTERVAL, executor);
         this.sendToOwner = sendToOwner;
     }
 
@@ -89,12 +91,27 @@ final class HandOffCoordinator {
         }
         Round started = new Round(++round, Map.copyOf(byOwner));
         currentRound = started;
-        byOwner.forEach((address, shards) -> sendToOwner.accept(
-                address,
-                new PrepareHandOff(
-                        typeName, shards.stream().map(ShardId::number).toList(), started.number)));
+        requestPendingShards(started);
         afterRoundTimeout.execute(() -> finishRound(started));
         return started.done;
+    }
+
+    /** Sends and repeats the requests. It stops before an owner can have abandoned the hand-off, and would start over. */
+    private synchronized void requestPendingShards(Round round) {
+        if (currentRound != round
+                || System.nanoTime() - round.startNanos >= ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos()) {
+            return;
+        }
+        round.byOwner.forEach((address, shards) -> {
+            List<Integer> pending = shards.stream()
+                    .filter(round.pending::contains)
+                    .map(ShardId::number)
+                    .toList();
+            if (!pending.isEmpty()) {
+                sendToOwner.accept(address, new PrepareHandOff(typeName, pending, round.number));
+            }
+        });
+        afterRepeatInterval.execute(() -> requestPendingShards(round));
     }
 
     void onPrepared(HandOffPrepared message) {

@@ -153,12 +153,16 @@ public final class OwnershipEpoch {
         round++;
         deadlineNanos = nowNanos + timeouts.prepareNanos();
         senders.retainAll(members);
-        List<OwnershipOutput> outputs = new ArrayList<>();
-        for (NodeId node : senders) {
-            unflushedStreams.put(node, (1 << streamCount) - 1);
-            outputs.add(new OwnershipOutput.Drain(node, epoch, round));
-        }
+        senders.forEach(node -> unflushedStreams.put(node, (1 << streamCount) - 1));
+        List<OwnershipOutput> outputs = requestDrains();
         quiesceIfFlushed(nowNanos, outputs);
+        return outputs;
+    }
+
+    /** Requests a drain from each sender that has not flushed. It can be repeated, because a request may be lost. */
+    public List<OwnershipOutput> requestDrains() {
+        List<OwnershipOutput> outputs = new ArrayList<>();
+        unflushedStreams.keySet().forEach(node -> outputs.add(new OwnershipOutput.Drain(node, epoch, round)));
         return outputs;
     }
 

@@ -11,6 +11,9 @@ import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -32,12 +35,23 @@ final class ShardControlActor extends AbstractActorWithTimers {
     private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
     private final ShardingNode node;
+    /**
+     * The removed members whose unsent requests are not back in their routers yet. No route opens meanwhile, because
+     * later requests would overtake them.
+     */
+    private int pendingRemovals;
+
+    private final List<ShardLocated> deferredLocations = new ArrayList<>();
 
     /**
      * Signals that all senders that used a route before it closed have left the gate. The thread that detects this may
      * hold a lock, so it only sends this message.
      */
     record GracePeriodElapsed(ShardRouter router, long gracePeriodId) implements NoSerializationVerificationNeeded {}
+
+    private enum RemovalFinished implements NoSerializationVerificationNeeded {
+        INSTANCE
+    }
 
     private enum Timer implements NoSerializationVerificationNeeded {
         TICK
@@ -68,10 +82,14 @@ final class ShardControlActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(
-                        ShardLocated.class,
-                        located -> node.router(located.type(), located.shard())
-                                .ifPresent(router -> router.onShardLocated(located)))
+                .match(ShardLocated.class, located -> {
+                    deferredLocations.add(located);
+                    openRoutes();
+                })
+                .matchEquals(RemovalFinished.INSTANCE, finished -> {
+                    pendingRemovals--;
+                    openRoutes();
+                })
                 .match(
                         DrainShard.class,
                         drain -> node.router(drain.type(), drain.shard())
@@ -101,6 +119,15 @@ final class ShardControlActor extends AbstractActorWithTimers {
                 .build();
     }
 
+    private void openRoutes() {
+        if (pendingRemovals == 0) {
+            List<ShardLocated> locations = List.copyOf(deferredLocations);
+            deferredLocations.clear();
+            locations.forEach(located ->
+                    node.router(located.type(), located.shard()).ifPresent(router -> router.onShardLocated(located)));
+        }
+    }
+
     private void reportLoad(QueryLoad query) {
         EntityRegion region = node.gateway(query.type());
         if (region != null && region.isHosting()) {
@@ -124,6 +151,10 @@ final class ShardControlActor extends AbstractActorWithTimers {
     }
 
     private void onMemberRemoved(MemberEvent event) {
-        node.onMemberRemoved(ShardingNode.idOf(event.member().uniqueAddress()));
+        ActorRef self = getSelf();
+        CompletableFuture<Void> unused = node.onMemberRemoved(
+                        ShardingNode.idOf(event.member().uniqueAddress()))
+                .whenComplete((done, failure) -> self.tell(RemovalFinished.INSTANCE, ActorRef.noSender()));
+        pendingRemovals++;
     }
 }

@@ -99,6 +99,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         HAND_BACK,
         /** The wait for the senders to confirm the hand-back has timed out. */
         UNCONFIRMED,
+        /** The drain requests that have not been answered are due again. */
+        REPEAT,
         TICK
     }
 
@@ -180,6 +182,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                                 System.nanoTime())))
                 .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
+                .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> quiesceThenStop())
                 .match(HandOffPrepared.class, prepared -> beginStop())
@@ -203,8 +206,15 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
      */
     private void quiesceThenStop() {
         withdrawHandOff();
-        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
+        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, timeoutForSenders());
         prepareToLeave(new PrepareToLeave(getSelf()));
+    }
+
+    /** A node that stays can outwait an outage, which ends with the sender's return or with its removal. */
+    private Duration timeoutForSenders() {
+        return node.gracefulLeave().isLeaving()
+                ? ShardingNode.HAND_OFF_PREPARE_TIMEOUT
+                : ShardingNode.HAND_OFF_STOP_TIMEOUT;
     }
 
     private void beginStop() {
@@ -232,7 +242,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void onAllPassivated() {
         if (handBack != null && !hasPassivatedAll) {
             handBack.sendMarkers();
-            getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, ShardingNode.HAND_OFF_PREPARE_TIMEOUT);
+            getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, timeoutForSenders());
         }
         hasPassivatedAll = true;
         stopIfConfirmed();
@@ -337,6 +347,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private void applyOutputs(List<OwnershipOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
-        router.setUnflushedSenders(ownership.unflushedSenders());
+        List<NodeId> unflushed = ownership.unflushedSenders();
+        router.setUnflushedSenders(unflushed);
+        if (!unflushed.isEmpty() && !getTimers().isTimerActive(Signal.REPEAT)) {
+            getTimers().startSingleTimer(Signal.REPEAT, Signal.REPEAT, ShardingNode.HAND_OFF_REPEAT_INTERVAL);
+        }
     }
 }

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.cluster.placement.ShardId;
@@ -16,6 +17,7 @@ import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
@@ -77,7 +79,9 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
          * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
          */
         default void deliverHeld(RequestDelivery delivery) {
-            deliver(delivery);
+            if (delivery.replyTo().tryEndWaiting()) {
+                deliver(delivery);
+            }
         }
     }
 
@@ -181,10 +185,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     /**
-     * Delivers a message from another node. Fails it if this node no longer owns the shard in the given ownership
-     * epoch.
+     * Delivers a message from another node. If this node no longer owns the shard in the given ownership epoch, fails
+     * the message and repeats the release, which its sender has missed.
      */
-    Admission deliverFromRemote(RequestDelivery delivery, long epoch) {
+    Admission deliverFromRemote(NodeId from, RequestDelivery delivery, long epoch) {
         int ticket = gate.enter();
         try {
             ShardHost localHost = host;
@@ -196,10 +200,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             gate.exit(ticket);
         }
         region.node().counters().misroutedRequests.increment();
-        delivery.replyTo()
-                .fail(
-                        ReplyStatus.NOT_OWNER,
-                        delivery.label() + " moved to another node before it received this request; nothing was done");
+        ShardReleased released = new ShardReleased(
+                delivery.entityType(), shard.number(), region.node().self(), epoch);
+        region.node().controlActorOf(from).tell(released, ActorRef.noSender());
+        String text = delivery.label() + " moved to another node before it received this request; nothing was done";
+        if (delivery.replyTo().isOneWay()) {
+            region.tellRetrier().recordDropped(text);
+        }
+        delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
         return Admission.ACCEPTED;
     }
 
@@ -269,6 +277,11 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             current.ownerActor()
                     .tell(new ShardOwnerActor.StreamFlushed(from, stream, marker.round()), ActorRef.noSender());
         }
+    }
+
+    /** Runs {@code action} once no sender can still be using a target that has been replaced by now. */
+    void afterGracePeriod(Runnable action) {
+        gate.afterGracePeriod(action);
     }
 
     void onMemberRemoved(NodeId node) {
@@ -354,10 +367,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      * Describes where a request that has not left this node is waiting, as a clause for a timeout message. Returns an
      * empty string if that is unknown.
      */
-    String describeProgress(String entityId, @Nullable NodeId owner) {
+    String describeProgress(PendingAsk<?> ask, @Nullable NodeId owner) {
         if (owner != null) {
             ShardHost current = host;
-            return current == null ? "" : current.describeProgress(entityId);
+            if (current != null) {
+                return current.describeProgress(ask.entityId());
+            }
+            return ask.outcomeAfterExpiry() == RequestOutcome.NOT_APPLIED
+                    ? "it was not sent, because that node has not acknowledged or accepted earlier requests"
+                    : "";
         }
         if (region.hasNoHost()) {
             return region.describeNoHost();

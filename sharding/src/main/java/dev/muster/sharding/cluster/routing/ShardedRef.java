@@ -360,7 +360,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             Activation previous = cachedActivation;
             cache(route.sendFromHandler(delivery, previous), previous);
         } catch (Overloaded | UnserializableMessage rejected) {
-            gateway.tellRetrier().recordDropped(rejected);
+            gateway.tellRetrier().recordDropped(String.valueOf(rejected.getMessage()));
         }
     }
 

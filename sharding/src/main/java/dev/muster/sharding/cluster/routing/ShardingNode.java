@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,6 +66,9 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
      */
     static final Duration HAND_OFF_STOP_TIMEOUT = Duration.ofSeconds(20);
 
+    /** How often a message of a hand-off is repeated until it is answered, because a broken connection may lose it. */
+    static final Duration HAND_OFF_REPEAT_INTERVAL = Duration.ofMillis(500);
+
     private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
     private static final String RETIRED_TYPES_KEY = "muster.retired-types";
 
@@ -72,6 +76,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final Cluster cluster;
     private final NodeId self;
     private final NodeLease lease;
+    private final CompletableFuture<Void> firstLease;
     private final ShardingStats counters;
     private final StreamTransport transport;
     private final AskRegistry asks;
@@ -99,6 +104,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         this.observers = Observers.of(system);
         this.self = idOf(cluster.selfUniqueAddress());
         this.lease = NodeLease.of(Adapter.toTyped(system));
+        this.firstLease = lease.granted().toCompletableFuture();
         this.counters = ShardingStats.of(system);
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
@@ -345,7 +351,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     @Override
     public Admission onRequest(NodeId from, int shard, long epoch, RequestDelivery delivery) {
         return router(delivery.entityType(), shard)
-                .map(router -> router.deliverFromRemote(delivery, epoch))
+                .map(router -> router.deliverFromRemote(from, delivery, epoch))
                 .orElse(Admission.ACCEPTED);
     }
 
@@ -463,6 +469,18 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     @Override
+    public boolean hasLostLease() {
+        return firstLease.isDone() && !lease.isValid();
+    }
+
+    @Override
+    public void onUnsentRequest(NodeId node, StreamItem.Request request) {
+        gracefulLeave.onRequestTakenBack();
+        router(request.delivery().entityType(), request.shard())
+                .ifPresent(router -> router.takeBack(node, request.epoch(), request.delivery()));
+    }
+
+    @Override
     public void onNodeRemoved(NodeId node) {
         asks.onNodeRemoved(node);
     }
@@ -472,11 +490,24 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         observers.tick(nowNanos);
     }
 
-    void onMemberRemoved(NodeId node) {
-        regions.values().forEach(region -> region.routers().forEach(router -> router.onMemberRemoved(node)));
+    /**
+     * Closes the routes to a removed member, and then, once no sender can still be using them, its streams. The result
+     * completes when the routers hold the requests that had not been sent.
+     */
+    CompletableFuture<Void> onMemberRemoved(NodeId node) {
+        List<CompletableFuture<Void>> gracePeriods = new ArrayList<>();
+        for (EntityRegion region : regions.values()) {
+            for (ShardRouter router : region.routers()) {
+                router.onMemberRemoved(node);
+                CompletableFuture<Void> elapsed = new CompletableFuture<>();
+                router.afterGracePeriod(() -> elapsed.complete(null));
+                gracePeriods.add(elapsed);
+            }
+        }
         handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
-        transport.onNodeRemoved(node);
         gracefulLeave.onMemberRemoved(node);
+        return CompletableFuture.allOf(gracePeriods.toArray(CompletableFuture[]::new))
+                .thenComposeAsync(elapsed -> transport.onNodeRemoved(node), transport.executor());
     }
 
     /** Returns whether a message to a type would only be buffered, and delay this node's shutdown. */

@@ -55,7 +55,7 @@ public final class TellRetrier implements OneWayReplyTo {
             if (failure instanceof EntityException refusal
                     && refusal.outcome() == RequestOutcome.NOT_APPLIED
                     && !(refusal instanceof RequestRejected)) {
-                recordDropped(failure);
+                recordDropped(String.valueOf(failure.getMessage()));
             }
         });
         ask.setDelivery(tell.withReplyTo(ask));
@@ -63,14 +63,12 @@ public final class TellRetrier implements OneWayReplyTo {
     }
 
     /** Counts an undeliverable tell, and logs at most one warning per minute. */
-    void recordDropped(Throwable cause) {
+    void recordDropped(String reason) {
         gateway.counters().undeliveredRequests.increment();
         long nowNanos = System.nanoTime();
         long lastNanos = lastLoggedNanos.get();
         if (nowNanos - lastNanos >= LOG_PERIOD_NANOS && lastLoggedNanos.compareAndSet(lastNanos, nowNanos)) {
-            LOG.warn(
-                    "Dropped a tell that could not be delivered (logged at most once per minute): [{}]",
-                    cause.getMessage());
+            LOG.warn("Dropped a tell that could not be delivered (logged at most once per minute): [{}]", reason);
         }
     }
 }

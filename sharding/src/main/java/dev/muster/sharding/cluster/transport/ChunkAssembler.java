@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a large message from its chunks. A stream sends only one chunked message at a time. If the network loses
- * anything between two chunks, the whole message is discarded.
+ * Reassembles a large message from its chunks. A stream sends only one chunked message at a time. If anything between
+ * two chunks is lost for good, the whole message is discarded.
  *
  * <p>Not thread safe; it is confined to an inbound stream.
  */

@@ -5,6 +5,8 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,9 @@ import org.slf4j.Logger;
  *
  * <p>A tell is queued even if there is no room for it. The credit then {@linkplain PauseTracker pauses} further tells at
  * their sender.
+ *
+ * <p>After an outage or a pause, batches can arrive just before the node's lease returns, and their requests would be
+ * refused. They therefore wait here for a short time. They get no credit meanwhile, so their senders hold the rest.
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
@@ -33,16 +38,24 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
      */
     static final StreamPosition CREDIT_THRESHOLD = new StreamPosition(64, 256, 64 << 10);
     /**
-     * The delay before credit below the threshold is sent. No sender is blocked on it, and a short delay would cause
-     * one credit per batch on a quiet stream.
+     * The longest delay before credit below the threshold is sent. A short delay would cause one credit per batch on a
+     * quiet stream. It must stay below the time after which a {@link SilenceDetector} has the sender request credit.
      */
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
     private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofMillis(50);
+    /** Long enough for the control connections to return and for one renewal. It applies once per lost lease. */
+    private static final Duration MAX_WAIT_FOR_LEASE = Duration.ofSeconds(3);
 
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
+    private final Deque<Arrival> awaitingLease = new ArrayDeque<>();
+    private boolean wasLeaseLost;
+    private long leaseDeadlineNanos;
+
+    private record Arrival(StreamBatch batch, ActorRef creditTo) {}
 
     /** The stream number that this actor serves, and the handler of its messages. */
     record Binding(int stream, TransportHandler handler) {}
@@ -51,14 +64,15 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
 
     private enum Tick implements NoSerializationVerificationNeeded {
         SEND_CREDIT,
-        REVIEW_PAUSES
+        REVIEW_PAUSES,
+        CHECK_LEASE
     }
 
     /** The receive state for one sending node. */
     private static final class SenderState {
         private final NodeId node;
         private final long session;
-        private final ReceiveWindow window = new ReceiveWindow(CREDIT_THRESHOLD, CREDIT_DELAY.toNanos());
+        private final ReceiveWindow window;
         private final ChunkAssembler assembler = new ChunkAssembler();
         private final PauseTracker pauseTracker;
         private Pauses announcedPauses = Pauses.NONE;
@@ -68,6 +82,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             this.pauseTracker = pauseTracker;
             this.node = node;
             this.session = session;
+            this.window = new ReceiveWindow(CREDIT_THRESHOLD, session >= StreamBatch.FIRST_RESENDING_SESSION);
             this.creditTo = creditTo;
         }
     }
@@ -91,29 +106,55 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(StreamBatch.class, this::onBatch)
+                .match(StreamBatch.class, batch -> {
+                    awaitingLease.add(new Arrival(batch, getSender()));
+                    receiveUnlessAwaitingLease();
+                })
+                .matchEquals(Tick.CHECK_LEASE, tick -> receiveUnlessAwaitingLease())
                 .match(NodeRemoved.class, removed -> removeSender(removed.node()))
-                .matchEquals(Tick.SEND_CREDIT, tick -> senders.values().forEach(this::sendCreditIfDue))
+                .matchEquals(Tick.SEND_CREDIT, tick -> senders.values().forEach(this::sendDelayedCredit))
                 .matchEquals(Tick.REVIEW_PAUSES, tick -> reviewPauses())
                 .build();
     }
 
-    private void onBatch(StreamBatch batch) {
-        SenderState senderState = senderStateFor(batch);
+    private void receiveUnlessAwaitingLease() {
+        boolean isLeaseLost = binding.handler().hasLostLease();
+        if (isLeaseLost && !wasLeaseLost) {
+            leaseDeadlineNanos = System.nanoTime() + MAX_WAIT_FOR_LEASE.toNanos();
+        }
+        wasLeaseLost = isLeaseLost;
+        // The check continues after the deadline, so that the next loss is recognized as a new one.
+        if (isLeaseLost && !getTimers().isTimerActive(Tick.CHECK_LEASE)) {
+            getTimers().startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_INTERVAL);
+        }
+        if (!isLeaseLost || System.nanoTime() - leaseDeadlineNanos >= 0) {
+            for (Arrival next = awaitingLease.poll(); next != null; next = awaitingLease.poll()) {
+                onBatch(next.batch(), next.creditTo());
+            }
+        }
+    }
+
+    private void onBatch(StreamBatch batch, ActorRef creditTo) {
+        SenderState senderState = senderStateFor(batch, creditTo);
         if (senderState == null) {
             transport.counters().strayBatches.increment();
             return;
         }
         long lostBefore = senderState.window.lostMessages();
         if (!senderState.window.onBatch(
-                batch.startPosition(), batch.messageCount(), batch.items().size(), System.nanoTime())) {
-            transport.counters().duplicateBatches.increment();
+                batch.startPosition(), batch.messageCount(), batch.items().size(), batch.round())) {
+            transport.counters().discardedBatches.increment();
+            sendCreditIfDue(senderState);
             return;
         }
         int bufferedBefore = senderState.assembler.bufferedBytes();
         long lost = senderState.window.lostMessages() - lostBefore;
         if (lost > 0) {
             transport.counters().lostOnStreams.add(lost);
+            LOG.warn(
+                    "Lost [{}] messages from [{}] with a broken connection. That node runs a version of Muster that does not resend them",
+                    lost,
+                    batch.from());
             senderState.assembler.reset();
         }
         chargePartialMessage(-bufferedBefore); // A message that this batch completes must not compete with itself.
@@ -160,7 +201,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
      * Returns the state of the batch's sender, creating it if needed. Returns null if the batch is addressed to another
      * uid or stream, comes from a removed node or an older session, or would exceed the limit of senders.
      */
-    private @Nullable SenderState senderStateFor(StreamBatch batch) {
+    private @Nullable SenderState senderStateFor(StreamBatch batch, ActorRef creditTo) {
         if (batch.toUid() != transport.self().uid() || batch.stream() != binding.stream()) {
             return null;
         }
@@ -181,13 +222,13 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             removeSender(batch.from());
             PauseTracker pauseTracker = new PauseTracker(
                     binding.handler()::admit, use -> transport.budget().hasRoom(use, 1, 0));
-            state = new SenderState(batch.from(), batch.session(), pauseTracker, getSender());
+            state = new SenderState(batch.from(), batch.session(), pauseTracker, creditTo);
             senders.put(batch.from(), state);
         }
         if (state.session > batch.session()) {
             return null;
         }
-        state.creditTo = getSender();
+        state.creditTo = creditTo;
         return state;
     }
 
@@ -201,8 +242,14 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         }
     }
 
+    private void sendDelayedCredit(SenderState senderState) {
+        if (senderState.window.hasPendingCredit()) {
+            senderState.window.requestCredit();
+            sendCreditIfDue(senderState);
+        }
+    }
+
     private void sendCreditIfDue(SenderState senderState) {
-        long nowNanos = System.nanoTime();
         Pauses pauses = senderState.pauseTracker.pauses();
         if (!pauses.isEmpty() && !getTimers().isTimerActive(Tick.REVIEW_PAUSES)) {
             getTimers().startSingleTimer(Tick.REVIEW_PAUSES, Tick.REVIEW_PAUSES, PAUSE_REVIEW_INTERVAL);
@@ -211,7 +258,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             senderState.announcedPauses = pauses;
             senderState.window.requestCredit();
         }
-        Optional<StreamPosition> acknowledged = senderState.window.pollCredit(nowNanos);
+        Optional<StreamPosition> acknowledged = senderState.window.pollCredit();
         if (acknowledged.isPresent()) {
             senderState.creditTo.tell(
                     new StreamCredit(
@@ -220,7 +267,8 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
                             binding.stream(),
                             senderState.session,
                             acknowledged.get(),
-                            pauses),
+                            pauses,
+                            senderState.window.gapRound()),
                     getSelf());
         }
         if (senderState.window.hasPendingCredit() && !getTimers().isTimerActive(Tick.SEND_CREDIT)) {

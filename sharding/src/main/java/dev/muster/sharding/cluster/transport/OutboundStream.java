@@ -11,10 +11,12 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +29,10 @@ import org.slf4j.Logger;
  * <p>A message that is larger than a batch is split into chunks, one per batch, and messages to other entities may pass
  * it. They also pass the tells that the receiver has paused (see {@link SendSequencer}). The asks and tells to one entity
  * keep the order in which they were enqueued. {@link UnsentItems} bounds the queue.
+ *
+ * <p>The {@link SendWindow} keeps each batch until it is acknowledged. If credit is overdue, the stream sends an empty
+ * batch as a probe, whose answer repeats a lost credit or reports a lost batch. While the node is silent, only probes
+ * are sent.
  *
  * <p>Thread safe. Some fields are accessed only by the send task, as their comments note.
  */
@@ -53,12 +59,14 @@ public final class OutboundStream implements Runnable {
      */
     private static final int MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK = 256 << 10;
 
-    private static final Duration CREDIT_PROBE_INTERVAL = Duration.ofSeconds(1);
+    private static final int TICKS_BETWEEN_PROBES = 2;
+    private static final Duration THROTTLE_PROBE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration DROP_WARNING_INTERVAL = Duration.ofMinutes(1);
     private static final int MAX_BATCHES_PER_RUN = 16;
 
     private final StreamTransport transport;
     private final Destination destination;
+    private final BooleanSupplier isNodeSilent;
     private final ActorRef inboundStream;
     private final RemoteReceiver receiver;
     private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
@@ -77,11 +85,17 @@ public final class OutboundStream implements Runnable {
     private volatile Pauses pauses = Pauses.NONE;
     /** Whether a credit has arrived that the send task has not applied yet. */
     private volatile boolean hasNewCredit;
-    /** Set by a tick to make the blocked send task check whether a credit probe is due. */
-    private volatile boolean isProbeCheckDue;
+    /** The latest round in which the receiver has reported a gap. */
+    private volatile long gapRound = StreamCredit.NO_GAP;
+    /** Set by a tick to make the send task send a probe. */
+    private volatile boolean isProbeDue;
+    /** Confined to the tick. */
+    private StreamPosition acknowledgedAtLastTick = StreamPosition.START;
+    /** The ticks since the acknowledged position last moved. Confined to the tick. */
+    private int waitedTicks;
 
     /** Confined to the send task. */
-    private final SendWindow window = new SendWindow(WINDOW, CREDIT_PROBE_INTERVAL.toNanos());
+    private final SendWindow window = new SendWindow(WINDOW);
     /** Confined to the send task. */
     private final SendSequencer sequencer;
     /** The next message to send, if it has already been dequeued. Confined to the send task. */
@@ -96,8 +110,8 @@ public final class OutboundStream implements Runnable {
     private @Nullable StreamPosition roundEnd;
     /** Confined to the send task. */
     private long lastThrottleProbeNanos = System.nanoTime();
-    /** Whether the asks sent to the removed node have been failed. */
-    private volatile boolean isRemovalReported;
+    /** Completes when the unsent requests have been returned, and the asks sent to the removed node have been failed. */
+    private final CompletableFuture<Void> removalReported = new CompletableFuture<>();
 
     /** Which messages are blocked waiting for credit. */
     private enum BlockedOn {
@@ -112,7 +126,8 @@ public final class OutboundStream implements Runnable {
 
     private record EncodedItem(StreamItem item, Cbor frame) {}
 
-    OutboundStream(StreamTransport transport, Destination destination) {
+    OutboundStream(StreamTransport transport, Destination destination, BooleanSupplier isNodeSilent) {
+        this.isNodeSilent = isNodeSilent;
         this.transport = transport;
         this.destination = destination;
         this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
@@ -205,6 +220,9 @@ public final class OutboundStream implements Runnable {
      * held requests and flush markers.
      */
     void enqueue(StreamItem item) {
+        if (item instanceof StreamItem.Request request) {
+            request.delivery().replyTo().markWaiting();
+        }
         unsent.add(item);
         queue.add(item);
         if (blockedOn != BlockedOn.ALL || isClosed) {
@@ -220,25 +238,46 @@ public final class OutboundStream implements Runnable {
         } else if (acknowledged.isAtMost(position)) {
             pauses = credit.pauses();
             acknowledged = position;
-            hasNewCredit = true;
-            blockedOn = BlockedOn.NONE;
-            schedule();
+            long latestGapRound = Math.max(gapRound, credit.gapRound());
+            gapRound = latestGapRound;
+            wake();
         }
     }
 
-    void tick(long nowNanos) {
-        if (blockedOn != BlockedOn.NONE) {
-            isProbeCheckDue = true;
+    /** Makes the send task check again what it may send. */
+    void wake() {
+        hasNewCredit = true;
+        blockedOn = BlockedOn.NONE;
+        schedule();
+    }
+
+    /** Must be called by one thread at a time. A node that shuts down does not wait for delayed credit. */
+    void tick(int ticksBeforeProbe) {
+        StreamPosition position = acknowledged;
+        waitedTicks = isAwaitingCredit() ? (position.equals(acknowledgedAtLastTick) ? waitedTicks + 1 : 1) : 0;
+        acknowledgedAtLastTick = position;
+        int overdueTicks = waitedTicks - (transport.isShuttingDown() ? 1 : ticksBeforeProbe);
+        if (overdueTicks >= 0 && overdueTicks % TICKS_BETWEEN_PROBES == 0) {
+            isProbeDue = true;
             schedule();
         } else if (unsent.hasThrottledRequests()) {
             schedule();
         }
     }
 
-    /** Closes the stream because the node was removed. Queued messages are dropped, and their asks fail. */
-    void close() {
+    boolean needsTick() {
+        return isAwaitingCredit() || unsent.hasThrottledRequests();
+    }
+
+    boolean isAwaitingCredit() {
+        return acknowledged.batches() != sent.batches();
+    }
+
+    /** Closes the stream because the node was removed. Queued requests are returned, and other messages are dropped. */
+    CompletableFuture<Void> close() {
         isClosed = true;
         schedule();
+        return removalReported;
     }
 
     /** Returns the number of items that have not been sent yet, including paused ones. */
@@ -253,7 +292,11 @@ public final class OutboundStream implements Runnable {
             isUnfinished = drain();
         } finally {
             unsent.commitRemovals();
+            unsent.setInFlightBytes(isClosed ? 0 : window.inFlight().bytes());
             isScheduled.set(false);
+            if (needsTick()) {
+                transport.armTicks();
+            }
             if (hasSendableWork(isUnfinished)) {
                 schedule();
             }
@@ -262,10 +305,10 @@ public final class OutboundStream implements Runnable {
 
     private boolean hasSendableWork(boolean isUnfinished) {
         if (isClosed) {
-            return unsent.count() > 0 || !isRemovalReported;
+            return unsent.count() > 0 || !removalReported.isDone();
         }
         boolean hasNewItems = blockedOn != BlockedOn.ALL && !queue.isEmpty();
-        return hasNewItems || ((isUnfinished || hasNewCredit) && unsent.count() > 0);
+        return hasNewItems || hasNewCredit || isProbeDue || (isUnfinished && unsent.count() > 0);
     }
 
     private void schedule() {
@@ -284,24 +327,38 @@ public final class OutboundStream implements Runnable {
                 return false;
             }
             StreamPosition lastAcknowledged = applyCredit();
+            if (isProbeDue) {
+                isProbeDue = false;
+                transport.counters().creditProbes.increment();
+                transmit(window.probe());
+            }
+            if (isNodeSilent.getAsBoolean()) {
+                blockedOn = BlockedOn.ALL;
+                return false;
+            }
             if (unsent.hasThrottledRequests()) {
                 advanceThrottledLanes(lastAcknowledged);
             }
             canContinue = sendBatch()
                     || hasUnstartedLargeItem()
-                    || ((nextItem != null || largeItem != null) && !blockAndProbeIfDue(lastAcknowledged));
+                    || ((nextItem != null || largeItem != null) && !blockUnlessCredited(lastAcknowledged));
         }
         return canContinue;
     }
 
-    /** Applies the latest credit and returns its position. */
+    /** Applies the latest credit, resends the batches that it reports as missing, and returns its position. */
     private StreamPosition applyCredit() {
         if (hasNewCredit) {
             hasNewCredit = false;
         }
+        long reportedRound = gapRound; // Read before the position, so that no acknowledged batch is resent.
         StreamPosition position = acknowledged; // Read first, so that the pauses are at least as recent.
         sequencer.setPauses(transport.isShuttingDown() ? Pauses.NONE : pauses);
         window.onCredit(position);
+        for (SendWindow.Batch batch : window.onGap(reportedRound)) {
+            transport.counters().resentMessages.add(batch.messageCount());
+            transmit(batch);
+        }
         return position;
     }
 
@@ -311,7 +368,7 @@ public final class OutboundStream implements Runnable {
      */
     private void advanceThrottledLanes(StreamPosition lastAcknowledged) {
         long nowNanos = System.nanoTime();
-        boolean needsCredit = nowNanos - lastThrottleProbeNanos >= CREDIT_PROBE_INTERVAL.toNanos();
+        boolean needsCredit = nowNanos - lastThrottleProbeNanos >= THROTTLE_PROBE_INTERVAL.toNanos();
         if (!sequencer.isRoundComplete()) {
             roundEnd = null;
         } else if (roundEnd == null) {
@@ -323,7 +380,7 @@ public final class OutboundStream implements Runnable {
         }
         if (needsCredit) {
             lastThrottleProbeNanos = nowNanos;
-            transmit(window.sent(), 0, StreamItemCodec.NO_ITEMS);
+            transmit(window.probe());
         }
     }
 
@@ -341,19 +398,20 @@ public final class OutboundStream implements Runnable {
             if (candidate == null || isFull || !window.hasCreditFor(messages + 1, size)) {
                 break;
             }
-            items.writeBytes(candidate.frame().bytes());
-            markSent(candidate.item());
             nextItem = null;
-            messages++;
+            if (tryEndWaiting(candidate.item())) {
+                markSent(candidate.item());
+                items.writeBytes(candidate.frame().bytes());
+                messages++;
+            }
         }
         if (messages == 0) {
             return false;
         }
         lastBatchHadChunk = chunkCount > 0;
-        Cbor frame = new Cbor(items.toBytes());
-        StreamPosition startPosition = window.recordSent(messages, frame.size());
+        SendWindow.Batch batch = window.recordSent(messages, new Cbor(items.toBytes()));
         sent = window.sent();
-        transmit(startPosition, messages, frame);
+        transmit(batch);
         unsent.commitRemovals();
         return true;
     }
@@ -390,6 +448,9 @@ public final class OutboundStream implements Runnable {
                 return null;
             }
             largeItem = encodeOrReject(item);
+            if (largeItem != null && !tryEndWaiting(item)) {
+                largeItem = null;
+            }
             if (largeItem == null) {
                 finishLargeItem();
             }
@@ -408,35 +469,26 @@ public final class OutboundStream implements Runnable {
         sequencer.finishLarge();
     }
 
-    /**
-     * Marks the stream as blocked and returns true, unless new credit has arrived since {@code lastAcknowledged}. Sends
-     * a credit probe if the stream has been blocked for too long.
-     */
-    private boolean blockAndProbeIfDue(StreamPosition lastAcknowledged) {
-        window.markBlocked(System.nanoTime());
+    /** Marks the stream as blocked and returns true, unless new credit has arrived since {@code lastAcknowledged}. */
+    private boolean blockUnlessCredited(StreamPosition lastAcknowledged) {
         blockedOn = nextItem == null ? BlockedOn.CHUNKS : BlockedOn.ALL;
         if (!acknowledged.equals(lastAcknowledged)) {
             blockedOn = BlockedOn.NONE;
-        } else if (isProbeCheckDue) {
-            isProbeCheckDue = false;
-            if (window.tryStartProbe(System.nanoTime())) {
-                transport.counters().creditProbes.increment();
-                transmit(window.sent(), 0, StreamItemCodec.NO_ITEMS);
-            }
         }
         return blockedOn != BlockedOn.NONE;
     }
 
-    private void transmit(StreamPosition startPosition, int messages, Cbor items) {
+    private void transmit(SendWindow.Batch batch) {
         inboundStream.tell(
                 new StreamBatch(
                         transport.self(),
                         destination.node().uid(),
                         destination.stream(),
                         destination.session(),
-                        startPosition,
-                        messages,
-                        items),
+                        batch.startPosition(),
+                        batch.messageCount(),
+                        batch.items(),
+                        window.round()),
                 transport.creditActor());
     }
 
@@ -473,6 +525,16 @@ public final class OutboundStream implements Runnable {
         }
     }
 
+    /** Removes an ask and returns false if it has just expired, because its caller relies on its not being sent. */
+    private boolean tryEndWaiting(StreamItem item) {
+        if (item instanceof StreamItem.Request request
+                && !request.delivery().replyTo().tryEndWaiting()) {
+            unsent.remove(item);
+            return false;
+        }
+        return true;
+    }
+
     private void markSent(StreamItem item) {
         unsent.remove(item);
         if (item instanceof StreamItem.Request request) {
@@ -490,14 +552,14 @@ public final class OutboundStream implements Runnable {
             drop(item);
         }
         largeItem = null;
-        if (!isRemovalReported) {
-            isRemovalReported = true;
+        if (!removalReported.isDone()) {
             transport.handler().onNodeRemoved(destination.node());
+            removalReported.complete(null);
         }
     }
 
     private void drop(StreamItem item) {
         unsent.remove(item);
-        receiver.failUnsent(item);
+        receiver.onUnsent(item);
     }
 }

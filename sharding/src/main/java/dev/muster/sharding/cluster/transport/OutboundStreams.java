@@ -3,22 +3,31 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
 /**
  * The streams from this node to one other node. Messages with the same key use the same stream, which preserves their
- * order. Thread safe.
+ * order. The streams share one connection, so they stop sending together while the node is
+ * {@linkplain SilenceDetector silent}, and any credit resumes them all. Thread safe.
  */
 public final class OutboundStreams {
     /** The number of streams between two nodes in each direction. */
     public static final int PER_NODE = 4;
 
     private final List<OutboundStream> streams;
+    /** Confined to the tick. */
+    private final SilenceDetector silenceDetector = new SilenceDetector();
+
+    private final AtomicBoolean hasNewCredit = new AtomicBoolean();
+    private volatile boolean isSilent;
+    private volatile boolean hasAnswered;
 
     OutboundStreams(StreamTransport transport, NodeId node, long session) {
         streams = IntStream.range(0, PER_NODE)
-                .mapToObj(
-                        number -> new OutboundStream(transport, new OutboundStream.Destination(node, number, session)))
+                .mapToObj(number -> new OutboundStream(
+                        transport, new OutboundStream.Destination(node, number, session), () -> isSilent))
                 .toList();
     }
 
@@ -52,6 +61,14 @@ public final class OutboundStreams {
         return streams.stream().mapToInt(OutboundStream::queuedCount).sum();
     }
 
+    /**
+     * Returns whether every item has been sent and acknowledged. A node that has never sent credit may not run Muster's
+     * sharding at all, so its acknowledgment is not awaited.
+     */
+    public boolean isDelivered() {
+        return queuedCount() == 0 && !(hasAnswered && isAwaitingCredit());
+    }
+
     /** Returns the stream with the given number, from 0 to 3. */
     OutboundStream streamAt(int number) {
         return streams.get(number);
@@ -62,12 +79,39 @@ public final class OutboundStreams {
         return streams.get(spread >>> (Integer.SIZE - Integer.numberOfTrailingZeros(PER_NODE)));
     }
 
-    /** Closes all streams because the node was removed. */
-    void close() {
-        streams.forEach(OutboundStream::close);
+    /** Closes all streams because the node was removed. The result completes when their requests have been returned. */
+    CompletableFuture<Void> close() {
+        return CompletableFuture.allOf(
+                streams.stream().map(OutboundStream::close).toArray(CompletableFuture[]::new));
     }
 
-    void tick(long nowNanos) {
-        streams.forEach(stream -> stream.tick(nowNanos));
+    /** Must be called by one thread at a time. */
+    void onCredit(StreamCredit credit) {
+        hasAnswered = true;
+        hasNewCredit.set(true);
+        streams.get(credit.stream()).onCredit(credit);
+        setSilent(false);
+    }
+
+    /** Must be called by one thread at a time. */
+    void tick() {
+        setSilent(silenceDetector.tick(isAwaitingCredit(), hasNewCredit.getAndSet(false)));
+        streams.forEach(stream -> stream.tick(silenceDetector.ticksBeforeProbe()));
+    }
+
+    boolean needsTick() {
+        return isSilent || hasNewCredit.get() || streams.stream().anyMatch(OutboundStream::needsTick);
+    }
+
+    private boolean isAwaitingCredit() {
+        return streams.stream().anyMatch(OutboundStream::isAwaitingCredit);
+    }
+
+    /** If a tick and a credit race, the next tick corrects the result. */
+    private void setSilent(boolean isNowSilent) {
+        if (isSilent != isNowSilent) {
+            isSilent = isNowSilent;
+            streams.forEach(OutboundStream::wake);
+        }
     }
 }

@@ -4,31 +4,31 @@ import dev.muster.membership.wire.Pure;
 import java.util.Optional;
 
 /**
- * The receiver's side of a stream's flow control. It detects duplicate batches and decides when to send credit. A batch
- * that the network lost shows up as a gap and is acknowledged too, so that its credit is not lost.
+ * The receiver's side of a stream's flow control and retransmission. It accepts each batch once and in order, and
+ * decides when to send credit. A batch behind a gap is discarded, and the credit reports the gap (see
+ * {@link SendWindow}). A sender of an earlier release cannot resend, so its gaps are acknowledged and counted as lost.
  *
  * <p>Not thread safe; it is confined to an inbound stream.
  */
 @Pure
 public final class ReceiveWindow {
     private final StreamPosition creditThreshold;
-    private final long delayNanos;
+    private final boolean senderResends;
     private StreamPosition received = StreamPosition.START;
     private StreamPosition acknowledged = StreamPosition.START;
     private boolean isProbed;
     private boolean hasPendingCredit;
-    private long pendingSinceNanos;
     private long lostMessages;
+    private long gapRound = StreamCredit.NO_GAP;
 
     /**
      * Creates the window of a new stream.
      *
      * @param creditThreshold the amount of unacknowledged data at which credit is sent immediately
-     * @param delayNanos how long credit below the threshold may be delayed
      */
-    public ReceiveWindow(StreamPosition creditThreshold, long delayNanos) {
+    public ReceiveWindow(StreamPosition creditThreshold, boolean senderResends) {
+        this.senderResends = senderResends;
         this.creditThreshold = creditThreshold;
-        this.delayNanos = delayNanos;
     }
 
     /**
@@ -36,28 +36,28 @@ public final class ReceiveWindow {
      *
      * @param startPosition the stream position at which the batch begins
      * @param messages the number of messages; 0 for a credit probe
-     * @return true if the messages should be dispatched, or false if the batch is a duplicate or out of date
+     * @return true if the messages should be dispatched, or false if the batch is a duplicate or follows a gap
      */
-    public boolean onBatch(StreamPosition startPosition, int messages, int bytes, long nowNanos) {
+    public boolean onBatch(StreamPosition startPosition, int messages, int bytes, long round) {
         if (!received.isAtMost(startPosition)) {
             return false;
         }
+        if (senderResends && !received.equals(startPosition)) {
+            isProbed |= messages == 0 || round > gapRound;
+            gapRound = Math.max(gapRound, round);
+            return false;
+        }
+        gapRound = StreamCredit.NO_GAP;
         lostMessages += startPosition.messages() - received.messages();
         received = messages == 0 ? startPosition : startPosition.plusBatch(messages, bytes);
         isProbed |= messages == 0;
-        if (!hasPendingCredit) {
-            hasPendingCredit = true;
-            pendingSinceNanos = nowNanos;
-        }
+        hasPendingCredit = true;
         return true;
     }
 
     /** Returns the position to acknowledge now, or empty if there is nothing new or the credit can still be delayed. */
-    public Optional<StreamPosition> pollCredit(long nowNanos) {
-        boolean isThresholdReached = received.minus(acknowledged).reachesAnyLimitOf(creditThreshold);
-        boolean isDue =
-                isProbed || (hasPendingCredit && (isThresholdReached || nowNanos - pendingSinceNanos >= delayNanos));
-        if (!isDue) {
+    public Optional<StreamPosition> pollCredit() {
+        if (!isProbed && !received.minus(acknowledged).reachesAnyLimitOf(creditThreshold)) {
             return Optional.empty();
         }
         acknowledged = received;
@@ -66,17 +66,22 @@ public final class ReceiveWindow {
         return Optional.of(received);
     }
 
+    /** Returns the latest round in which a batch was discarded, unless one has been accepted since. */
+    public long gapRound() {
+        return gapRound;
+    }
+
     /** Makes credit due now, as a probe does. */
     void requestCredit() {
         isProbed = true;
     }
 
-    /** Returns whether credit is due now or will become due after the delay. */
+    /** Returns whether a batch has not been acknowledged yet. */
     public boolean hasPendingCredit() {
         return hasPendingCredit;
     }
 
-    /** Returns the number of messages that the network has lost so far. */
+    /** Returns the number of messages that were lost for good so far. */
     public long lostMessages() {
         return lostMessages;
     }

@@ -58,26 +58,22 @@ final class RemoteReceiver {
     void rejectUnserializable(StreamItem item, String reason) {
         transport.counters().unserializableMessages.increment();
         if (item instanceof StreamItem.Request request) {
-            failAsync(request.delivery(), ReplyStatus.UNSERIALIZABLE, reason);
+            // Complete on another thread, because the caller's callbacks may block.
+            transport
+                    .replyExecutor()
+                    .execute(() -> request.delivery().replyTo().fail(ReplyStatus.UNSERIALIZABLE, reason));
         }
     }
 
-    /** Fails or counts a message that was still queued when the node was removed. */
-    void failUnsent(StreamItem item) {
+    /** Returns or counts a message that was still queued when the node was removed. */
+    void onUnsent(StreamItem item) {
         if (item instanceof StreamItem.Request request) {
             transport.counters().unsentRequests.increment();
-            String text = request.delivery().label() + " was on " + node.address()
-                    + ", which left the cluster before this request was sent; nothing was done";
-            failAsync(request.delivery(), ReplyStatus.NOT_OWNER, text);
+            transport.handler().onUnsentRequest(node, request);
         } else if (item instanceof StreamItem.Reply) {
             transport.counters().unsentReplies.increment();
         } else if (item instanceof StreamItem.ReturnedTell || item instanceof StreamItem.HandedBack) {
             transport.counters().undeliveredRequests.increment();
         }
-    }
-
-    /** Completes on another thread, because the caller's callbacks may block. */
-    private void failAsync(RequestDelivery delivery, ReplyStatus status, String text) {
-        transport.replyExecutor().execute(() -> delivery.replyTo().fail(status, text));
     }
 }

@@ -1,35 +1,41 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.foundation.codec.Cbor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 
 /**
- * The sender's side of a stream's flow control. It keeps the amount of unacknowledged data within a limit. A single
- * message may exceed the limit, but only if nothing else is in flight.
+ * The sender's side of a stream's flow control and retransmission (go-back-N). It keeps each batch until it is
+ * acknowledged, and keeps the amount of those within a limit. A single message may exceed the limit, but only if
+ * nothing else is in flight.
  *
  * <p>A credit carries the absolute position that the receiver has consumed, so it can be duplicated, reordered or
- * superseded without counting twice. If the last credit or the last batch is lost, a blocked sender would wait forever,
- * so {@link #tryStartProbe} indicates when to request credit again.
+ * superseded without counting twice. Batches are resent only when the receiver reports a gap, never after a timeout, so
+ * a slow connection carries nothing twice. Each resend begins a new <em>round</em>. A report names the round of the
+ * batch that revealed the gap, so the reports that were already on their way cause no further resend.
  *
  * <p>Not thread safe; it is confined to an outbound stream.
  */
 @Pure
 public final class SendWindow {
     private final StreamPosition limit;
-    private final long probeIntervalNanos;
+    private final Deque<Batch> unacknowledged = new ArrayDeque<>();
     private StreamPosition sent = StreamPosition.START;
     private StreamPosition acknowledged = StreamPosition.START;
-    private boolean isBlocked;
-    private long blockedAtNanos;
+    private long round;
+
+    /** The content of a batch, and the position at which it starts. */
+    public record Batch(StreamPosition startPosition, int messageCount, Cbor items) {}
 
     /**
      * Creates the window of a new stream.
      *
      * @param limit the maximum amount of data in flight
-     * @param probeIntervalNanos how long a blocked sender waits before it requests credit
      */
-    public SendWindow(StreamPosition limit, long probeIntervalNanos) {
+    public SendWindow(StreamPosition limit) {
         this.limit = limit;
-        this.probeIntervalNanos = probeIntervalNanos;
     }
 
     /** Returns whether one more batch of this size may be sent now. */
@@ -39,15 +45,21 @@ public final class SendWindow {
         return isAlone || inFlight.plusBatch(messages, bytes).isAtMost(limit);
     }
 
-    /** Records a batch that {@link #hasCreditFor} has allowed, and returns the position at which it starts. */
-    public StreamPosition recordSent(int messages, int bytes) {
-        if (!hasCreditFor(messages, bytes)) {
-            throw new AssertionError("No credit for " + messages + " messages, " + bytes + " bytes: sent " + sent
+    /** Records and returns a batch that {@link #hasCreditFor} has allowed. */
+    public Batch recordSent(int messages, Cbor items) {
+        if (!hasCreditFor(messages, items.size())) {
+            throw new AssertionError("No credit for " + messages + " messages, " + items.size() + " bytes: sent " + sent
                     + ", acknowledged " + acknowledged + ", limit " + limit);
         }
-        StreamPosition startPosition = sent;
-        sent = sent.plusBatch(messages, bytes);
-        return startPosition;
+        Batch batch = new Batch(sent, messages, items);
+        unacknowledged.add(batch);
+        sent = sent.plusBatch(messages, items.size());
+        return batch;
+    }
+
+    /** Returns an empty batch, which makes the receiver send credit and report any gap. */
+    public Batch probe() {
+        return new Batch(sent, 0, StreamItemCodec.NO_ITEMS);
     }
 
     /**
@@ -55,30 +67,26 @@ public final class SendWindow {
      * sent is ignored.
      */
     public void onCredit(StreamPosition position) {
-        if (acknowledged.isAtMost(position) && position.isAtMost(sent) && !position.equals(acknowledged)) {
+        if (acknowledged.isAtMost(position) && position.isAtMost(sent)) {
             acknowledged = position;
-            isBlocked = false;
+            while (unacknowledged.size() > sent.batches() - position.batches()) {
+                unacknowledged.remove();
+            }
         }
     }
 
-    /** Records that a message is waiting for credit. */
-    public void markBlocked(long nowNanos) {
-        if (!isBlocked) {
-            isBlocked = true;
-            blockedAtNanos = nowNanos;
+    /** Returns the batches to resend, in order, after the receiver has reported a gap in the given round. */
+    public List<Batch> onGap(long gapRound) {
+        if (gapRound != round) {
+            return List.of();
         }
+        round++;
+        return List.copyOf(unacknowledged);
     }
 
-    /**
-     * Returns whether to send a credit probe now. The result is true once per probe interval while the sender is
-     * blocked.
-     */
-    public boolean tryStartProbe(long nowNanos) {
-        if (!isBlocked || nowNanos - blockedAtNanos < probeIntervalNanos) {
-            return false;
-        }
-        blockedAtNanos = nowNanos;
-        return true;
+    /** Returns the round that every batch carries. */
+    public long round() {
+        return round;
     }
 
     /** Returns the position after the last batch that was sent. */

@@ -13,7 +13,33 @@ import dev.muster.sharding.foundation.codec.Envelope;
  * @param startPosition the stream position at which the batch begins
  * @param messageCount the number of messages; 0 for a probe that only requests credit
  * @param items the messages, encoded by {@link StreamItemCodec}
+ * @param round how often the sender has resent its unacknowledged batches; see {@link SendWindow}
  */
 public record StreamBatch(
-        NodeId from, long toUid, int stream, long session, StreamPosition startPosition, int messageCount, Cbor items)
-        implements Envelope {}
+        NodeId from,
+        long toUid,
+        int stream,
+        long session,
+        StreamPosition startPosition,
+        int messageCount,
+        Cbor items,
+        long round)
+        implements Envelope {
+    /**
+     * A sender that resends lost batches uses sessions from this number on. Earlier releases count from 1, and treat the
+     * number as opaque. They never report a gap, so they never receive a round.
+     */
+    static final long FIRST_RESENDING_SESSION = 1L << 40;
+
+    /** Creates a batch of the first round. */
+    public StreamBatch(
+            NodeId from,
+            long toUid,
+            int stream,
+            long session,
+            StreamPosition startPosition,
+            int messageCount,
+            Cbor items) {
+        this(from, toUid, stream, session, startPosition, messageCount, items, 0);
+    }
+}

@@ -21,6 +21,9 @@ public final class StreamFrameCodec {
                 .writeVarint(batch.session());
         write(batch.startPosition(), out);
         out.writeVarint(batch.messageCount()).writeBytes(batch.items().bytes());
+        if (batch.round() > 0) {
+            out.writeVarint(batch.round());
+        }
     }
 
     public static StreamBatch readBatch(FrameReader in) {
@@ -30,7 +33,15 @@ public final class StreamFrameCodec {
         long session = in.readVarintAtMost(MAX_POSITION);
         StreamPosition startPosition = readPosition(in);
         int messages = (int) in.readVarintAtMost(OutboundStream.MAX_BATCH_MESSAGES);
-        return new StreamBatch(from, toUid, stream, session, startPosition, messages, WireFields.readBatchPayload(in));
+        return new StreamBatch(
+                from,
+                toUid,
+                stream,
+                session,
+                startPosition,
+                messages,
+                WireFields.readBatchPayload(in),
+                in.remaining() > 0 ? in.readVarintAtMost(MAX_POSITION) : 0);
     }
 
     public static void write(StreamCredit credit, FrameWriter out) {
@@ -40,10 +51,14 @@ public final class StreamFrameCodec {
                 .writeVarint(credit.session());
         write(credit.acknowledged(), out);
         Pauses pauses = credit.pauses();
-        if (!pauses.isEmpty()) {
+        boolean hasGap = credit.gapRound() != StreamCredit.NO_GAP;
+        if (!pauses.isEmpty() || hasGap) {
             out.writeVarint(pauses.allTells() ? 1 : 0)
                     .writeVarint(pauses.entities().size());
             pauses.entities().forEach(entity -> out.writeString(entity.type()).writeString(entity.id()));
+        }
+        if (hasGap) {
+            out.writeVarint(credit.gapRound());
         }
     }
 
@@ -54,7 +69,8 @@ public final class StreamFrameCodec {
                 readStreamNumber(in),
                 in.readVarintAtMost(MAX_POSITION),
                 readPosition(in),
-                in.remaining() > 0 ? readPauses(in) : Pauses.NONE);
+                in.remaining() > 0 ? readPauses(in) : Pauses.NONE,
+                in.remaining() > 0 ? in.readVarintAtMost(MAX_POSITION) : StreamCredit.NO_GAP);
     }
 
     private static Pauses readPauses(FrameReader in) {

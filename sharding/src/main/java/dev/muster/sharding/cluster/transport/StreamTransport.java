@@ -6,7 +6,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.threads.EntityThreads;
-import java.time.Duration;
+import dev.muster.sharding.foundation.threads.OnDemandTimer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,6 @@ public final class StreamTransport implements Extension {
     public static final String DISPATCHER = "muster.sharding.transport-dispatcher";
 
     private static final PerSystemExtensionId<StreamTransport> ID = new PerSystemExtensionId<>(StreamTransport::new);
-    private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
     private final ExtendedActorSystem system;
     private final NodeId self;
@@ -53,7 +52,8 @@ public final class StreamTransport implements Extension {
     private final ExecutionContextExecutor executor;
     private final Executor replyExecutor;
     private final ActorRef creditActor;
-    private final AtomicLong lastSession = new AtomicLong();
+    private final OnDemandTimer tickTimer;
+    private final AtomicLong lastSession = new AtomicLong(StreamBatch.FIRST_RESENDING_SESSION);
     private final Map<NodeId, OutboundStreams> streams = new ConcurrentHashMap<>();
     /**
      * A copy-on-write set. It is replaced under this object's lock, which also guards changes to the map of streams.
@@ -77,7 +77,10 @@ public final class StreamTransport implements Extension {
         this.executor = system.dispatchers().lookup(DISPATCHER);
         this.replyExecutor = EntityThreads.of(system).executor();
         this.creditActor = CreditActor.start(system, this);
-        system.scheduler().scheduleWithFixedDelay(TICK_INTERVAL, TICK_INTERVAL, this::tick, executor);
+        this.tickTimer = new OnDemandTimer(
+                OnDemandTimer.delayed(system.scheduler(), SilenceDetector.TICK, executor),
+                () -> streams.values().forEach(OutboundStreams::tick),
+                () -> streams.values().stream().anyMatch(OutboundStreams::needsTick));
         CoordinatedShutdown.get(system).addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-paused-tells", () -> {
             sendPausedTells();
             return CompletableFuture.completedFuture(Done.done());
@@ -102,14 +105,17 @@ public final class StreamTransport implements Extension {
         return self;
     }
 
-    /** Returns the streams to another node. If the node was removed, they are closed and drop everything. */
+    /** Returns the streams to another node. If the node was removed, they are closed and send nothing. */
     public OutboundStreams streamsTo(NodeId node) {
         OutboundStreams nodeStreams = streams.get(node);
         return nodeStreams == null ? openStreams(node) : nodeStreams;
     }
 
-    /** Closes the streams to a removed node. Queued messages are dropped, and the asks sent to it fail. */
-    public void onNodeRemoved(NodeId node) {
+    /**
+     * Closes the streams to a removed node, and fails the asks that were sent to it. The result completes when the
+     * handler has received the requests that were not sent.
+     */
+    public CompletableFuture<Void> onNodeRemoved(NodeId node) {
         OutboundStreams nodeStreams;
         synchronized (this) {
             Set<NodeId> updated = new LinkedHashSet<>(removedNodes);
@@ -120,16 +126,18 @@ public final class StreamTransport implements Extension {
             removedNodes = updated;
             nodeStreams = streams.remove(node);
         }
-        if (nodeStreams != null) {
-            nodeStreams.close();
-        }
         inboundStreams.forEach(stream -> stream.tell(new InboundStreamActor.NodeRemoved(node), ActorRef.noSender()));
+        return nodeStreams == null ? CompletableFuture.allOf() : nodeStreams.close();
     }
 
     /** Ignores all pauses from now on, because the paused tells would be lost with this node. */
     public void sendPausedTells() {
         isShuttingDown = true;
-        tick();
+        armTicks();
+    }
+
+    void armTicks() {
+        tickTimer.arm();
     }
 
     boolean isShuttingDown() {
@@ -145,7 +153,7 @@ public final class StreamTransport implements Extension {
         if (nodeStreams == null || credit.toUid() != self.uid()) {
             counters.strayBatches.increment();
         } else {
-            nodeStreams.streamAt(credit.stream()).onCredit(credit);
+            nodeStreams.onCredit(credit);
         }
     }
 
@@ -191,15 +199,10 @@ public final class StreamTransport implements Extension {
     private synchronized OutboundStreams openStreams(NodeId node) {
         if (removedNodes.contains(node) || streams.size() >= MAX_NODES) {
             OutboundStreams closed = new OutboundStreams(this, node, lastSession.incrementAndGet());
-            closed.close();
+            CompletableFuture<Void> unused = closed.close();
             return closed;
         }
         return streams.computeIfAbsent(
                 node, absent -> new OutboundStreams(this, absent, lastSession.incrementAndGet()));
-    }
-
-    private void tick() {
-        long nowNanos = System.nanoTime();
-        streams.values().forEach(nodeStreams -> nodeStreams.tick(nowNanos));
     }
 }

@@ -51,6 +51,14 @@ public interface TransportHandler {
      */
     int maxMessageBytesOf(NodeId node);
 
+    /** Returns whether this node has had a lease, but has none now. */
+    default boolean hasLostLease() {
+        return false;
+    }
+
+    /** Takes back a request that had not been sent when its node was removed. Those to one entity arrive in order. */
+    void onUnsentRequest(NodeId node, StreamItem.Request request);
+
     /** Called when a node has been removed, so that the asks sent to it can be failed. */
     void onNodeRemoved(NodeId node);
 }

@@ -32,6 +32,9 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
     /** Markers and handed-back requests, which are never refused and take no room from the stream's own requests. */
     private final Account handOffs = new Account(MemoryUse.UNSENT_REQUESTS);
 
+    /** The batches that are kept until they are acknowledged. The window bounds them, and they count as no items. */
+    private final Account inFlight = new Account(MemoryUse.UNSENT_REQUESTS);
+
     private final Map<EntityKey, Long> throttledBytesByEntity = new ConcurrentHashMap<>();
     private final AtomicInteger throttledCount = new AtomicInteger();
     private final AtomicLong throttledBytes = new AtomicLong();
@@ -103,6 +106,14 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
         requests.commitRemovals();
         replies.commitRemovals();
         handOffs.commitRemovals();
+    }
+
+    /** Charges the batches that are kept for a resend. Called by the send task. */
+    void setInFlightBytes(long bytes) {
+        long change = wholeBlocks(bytes) - inFlight.bytes.get();
+        if (change != 0) {
+            inFlight.adjust(0, change);
+        }
     }
 
     @Override

@@ -53,19 +53,18 @@ public final class ShardingStats implements Extension {
     public final LongAdder lateReplies = new LongAdder();
     /** Requests that were rejected because the queue of a stream was full. */
     public final LongAdder streamOverflows = new LongAdder();
-    /**
-     * Requests that were queued in a stream when its node was removed. One-way requests are dropped, and asks are
-     * rejected.
-     */
+    /** Requests that were queued in a stream when its node was removed, and were held for the next owner. */
     public final LongAdder unsentRequests = new LongAdder();
     /** Replies that were dropped because the queue of a stream was full or its node was removed. */
     public final LongAdder unsentReplies = new LongAdder();
-    /** Requests and replies that were sent through a stream and lost in the network. */
+    /** Requests and replies from an earlier release that were lost with a broken connection. */
     public final LongAdder lostOnStreams = new LongAdder();
     /** Gauge of the bytes of large messages that have been received only in part. */
     public final LongAdder incompleteBytes = new LongAdder();
-    /** Batches that were dropped as duplicates. */
-    public final LongAdder duplicateBatches = new LongAdder();
+    /** Batches that were discarded because they were duplicates, or because an earlier one was missing. */
+    public final LongAdder discardedBatches = new LongAdder();
+    /** Requests and replies that were sent again, because a broken connection had lost them or an earlier one. */
+    public final LongAdder resentMessages = new LongAdder();
     /** Batches and credit messages that were dropped because their sender or receiver no longer exists. */
     public final LongAdder strayBatches = new LongAdder();
     /** Stream messages that were dropped because their kind was unknown. */

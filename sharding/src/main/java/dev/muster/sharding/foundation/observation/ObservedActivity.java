@@ -133,9 +133,11 @@ public final class ObservedActivity {
             return Result.SUCCESS;
         } else if (failure instanceof RequestRejected) {
             return Result.REJECTED;
+        } else if (failure instanceof AskTimeout) {
+            return Result.TIMEOUT;
         } else if (failure instanceof EntityException refusal && refusal.outcome() == RequestOutcome.NOT_APPLIED) {
             return Result.REFUSED;
         }
-        return failure instanceof AskTimeout ? Result.TIMEOUT : Result.FAILED;
+        return Result.FAILED;
     }
 }

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,10 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     @SuppressWarnings("rawtypes") // A class literal cannot carry a type argument.
     private static final AtomicIntegerFieldUpdater<PendingAsk> CHARGED_BYTES =
             AtomicIntegerFieldUpdater.newUpdater(PendingAsk.class, "chargedBytes");
+
+    @SuppressWarnings("rawtypes") // A class literal cannot carry a type argument.
+    private static final AtomicReferenceFieldUpdater<PendingAsk, Sequel> WAIT =
+            AtomicReferenceFieldUpdater.newUpdater(PendingAsk.class, Sequel.class, "waitSequel");
 
     private final AskRegistry asks;
     private final AskTarget target;
@@ -58,6 +63,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     private int laterAttemptsMillis;
 
     private volatile @Nullable Rejection rejection;
+
+    /** What follows the request's wait on this node, or null if it is not waiting. See {@link #markWaiting}. */
+    private volatile @Nullable Sequel waitSequel;
 
     /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
     private volatile boolean wasParked;
@@ -349,6 +357,21 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     }
 
     @Override
+    public void markWaiting() {
+        WAIT.compareAndSet(this, null, Sequel.UNDECIDED);
+    }
+
+    @Override
+    public boolean tryEndWaiting() {
+        return WAIT.compareAndSet(this, Sequel.UNDECIDED, null) || waitSequel == null;
+    }
+
+    /** Returns the outcome to report in a timeout. It is known only if the request was still waiting on this node. */
+    public RequestOutcome outcomeAfterExpiry() {
+        return waitSequel == Sequel.EXPIRED && !wasParked ? RequestOutcome.NOT_APPLIED : RequestOutcome.UNKNOWN;
+    }
+
+    @Override
     public void markSentTo(NodeId node) {
         sentTo = node;
     }
@@ -452,6 +475,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
             release();
             return false;
         }
+        WAIT.compareAndSet(this, Sequel.UNDECIDED, Sequel.EXPIRED);
         Rejection last = rejection;
         return fail(
                 last != null && last.decide(Sequel.EXPIRED)

@@ -187,6 +187,7 @@ public final class RetryingAsk<R> {
 
     private static boolean isAmbiguous(Throwable failure) {
         return failure instanceof EntityException typed
+                && typed.outcome() != RequestOutcome.NOT_APPLIED
                 && (typed.reason() == FailureReason.TIMEOUT || typed.reason() == FailureReason.WRITE_FAILED);
     }
 

@@ -22,11 +22,13 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOff;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$BeginHandOffAck;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GracefulShutdownReq;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HandOff;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$RegisterAck;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHome;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStopped;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterEach;
@@ -137,6 +139,27 @@ class CoordinatorActorTest {
         succeed(nextWrite());
 
         assertThat(announcedTo(other)).containsExactly(shard);
+    }
+
+    @Test
+    void each_message_of_a_hand_off_is_repeated_until_it_is_answered() {
+        TestKit other = new TestKit(system);
+        succeed(batch);
+        register(other);
+        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
+        ShardCoordinator$Internal$BeginHandOff begin = next(other, ShardCoordinator$Internal$BeginHandOff.class);
+        ActorRef handOff = other.getLastSender();
+        Object stop = new ShardCoordinator$Internal$HandOff(begin.shard());
+
+        other.fishForMessage(PATIENCE, "the repeated " + begin, begin::equals);
+        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(begin.shard()), other.getRef());
+        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(begin.shard()), region.getRef());
+        region.fishForMessage(PATIENCE, stop.toString(), stop::equals);
+        region.fishForMessage(PATIENCE, "the repeated " + stop, stop::equals);
+        handOff.tell(new ShardCoordinator$Internal$ShardStopped(begin.shard()), region.getRef());
+        succeed(nextWrite());
+
+        assertThat(announcedTo(other)).containsExactly(begin.shard());
     }
 
     private Replicator.Get<?> start() {

@@ -14,6 +14,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
+import dev.muster.sharding.cluster.transport.Pauses;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamCredit;
 import dev.muster.sharding.cluster.transport.StreamPosition;
@@ -122,8 +123,15 @@ class EnvelopeSerializerTest {
                         NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
     }
 
+    /** Their last field is optional, and is written only for a node that understands it. */
+    static Stream<Envelope> framesOfAResend() {
+        return Stream.of(
+                new StreamCredit(NODE, -7, 3, 1, new StreamPosition(2, 130, 9_000), Pauses.NONE, 0),
+                new StreamBatch(NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 0, new Cbor(new byte[] {1}), 3));
+    }
+
     @ParameterizedTest
-    @MethodSource("envelopes")
+    @MethodSource({"envelopes", "framesOfAResend"})
     void every_envelope_round_trips(Envelope envelope) throws NotSerializableException {
         byte[] bytes = SERIALIZER.toBinary(envelope);
 

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.NodeThreads;
@@ -12,14 +13,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HandOffCoordinatorTest {
-    private final NavigableMap<String, PrepareHandOff> asked = new TreeMap<>();
+    private final NavigableMap<String, PrepareHandOff> asked = new ConcurrentSkipListMap<>();
     private final HandOffCoordinator handOffs =
             new HandOffCoordinator("T", NodeThreads.standalone("test"), Runnable::run, asked::put);
     private final CompletableFuture<Collection<ShardId>> result = handOffs.prepare(
@@ -40,6 +42,14 @@ class HandOffCoordinatorTest {
 
         assertThat(result).isCompleted();
         assertThat(result.join()).containsExactlyElementsOf(shards(1, 2, 3));
+    }
+
+    @Test
+    @Tag("real-time")
+    void the_request_is_repeated_for_the_shards_that_are_still_pending() {
+        handOffs.onPrepared(new HandOffPrepared("T", List.of(1), 1));
+
+        await().until(() -> asked.get("a:1"), new PrepareHandOff("T", List.of(2), 1)::equals);
     }
 
     @Test

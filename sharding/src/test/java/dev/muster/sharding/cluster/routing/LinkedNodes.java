@@ -65,6 +65,7 @@ final class LinkedNodes implements AutoCloseable {
         final StreamTransport transport = StreamTransport.of(system);
         final Queue<Object> deadLetters = new ConcurrentLinkedQueue<>();
         final Queue<RequestDelivery> sentAgain = new ConcurrentLinkedQueue<>();
+        final Queue<RequestDelivery> takenBack = new ConcurrentLinkedQueue<>();
         final Queue<String> returned = new ConcurrentLinkedQueue<>();
 
         /** The maximum message size that the other node advertises, or 0 if it is not known as a member yet. */
@@ -128,6 +129,11 @@ final class LinkedNodes implements AutoCloseable {
         @Override
         public int maxMessageBytesOf(NodeId node) {
             return largestMessage;
+        }
+
+        @Override
+        public void onUnsentRequest(NodeId node, StreamItem.Request request) {
+            takenBack.add(request.delivery());
         }
 
         @Override

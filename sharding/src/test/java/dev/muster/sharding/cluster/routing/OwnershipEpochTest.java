@@ -56,6 +56,17 @@ class OwnershipEpochTest {
     }
 
     @Test
+    void a_drain_request_is_repeated_only_to_the_senders_that_have_not_flushed() {
+        ownership.onLocateRequest(B, 1);
+        ownership.onLocateRequest(SELF, 1);
+        ownership.prepareHandOff(A, MEMBERS, 0);
+
+        ownership.onFlushed(SELF, 0, 1, 0);
+
+        assertThat(ownership.requestDrains()).containsExactly(new OwnershipOutput.Drain(B, EPOCH, 1));
+    }
+
+    @Test
     void quiesces_after_a_flush_on_every_remote_stream_and_one_local_flush() {
         ownership.onLocateRequest(B, 1);
         ownership.onLocateRequest(SELF, 1);

@@ -12,7 +12,6 @@ import dev.muster.sharding.Counter;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.FailureReason;
-import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.cluster.transport.OutboundStream;
@@ -310,7 +309,7 @@ class StreamsTest {
     }
 
     @Test
-    void removing_a_node_fails_both_sent_and_queued_asks() {
+    void removing_a_node_fails_the_sent_asks_and_returns_the_queued_ones_in_order() {
         AtomicInteger answerable = new AtomicInteger();
         right.takes(Taking.each((by, delivery) -> {
             answerable.incrementAndGet();
@@ -326,32 +325,32 @@ class StreamsTest {
                 .toList();
         await(() -> left.tallies.creditProbes.sum() > 0);
 
-        left.transport.onNodeRemoved(gone);
+        assertThat(left.transport.onNodeRemoved(gone)).succeedsWithin(1, TimeUnit.MINUTES);
 
-        assertThat(asked)
+        int sent = 3_000 - left.takenBack.size();
+        assertThat(sent).isBetween(1, MAX_SENT_BEFORE_PAUSE);
+        assertThat(asked.subList(0, sent))
                 .allSatisfy(future -> assertThat(future)
                         .failsWithin(1, TimeUnit.MINUTES)
                         .withThrowableThat()
-                        .withCauseInstanceOf(dev.muster.sharding.EntityException.class));
-        List<Throwable> failures = asked.stream()
-                .map(future -> future.handle((value, failure) -> failure).join())
-                .toList();
-        assertThat(failures.get(0)).isInstanceOf(EntityFailed.class).hasMessageContaining(gone.address());
-        assertThat(failures.get(2_999)).isInstanceOf(NotOwner.class).hasMessageContaining("nothing was done");
-        assertThat(left.tallies.unsentRequests.sum() + left.tallies.lostAsks.sum())
-                .isEqualTo(3_000);
-        await(() -> AskRegistry.of(left.system).remoteAskCount() == 0);
+                        .withCauseInstanceOf(EntityFailed.class)
+                        .withMessageContaining(gone.address()));
+        assertThat(left.takenBack.stream().map(RequestDelivery::replyTo).toList())
+                .isEqualTo(asked.subList(sent, 3_000))
+                .noneMatch(ReplyTo::isFinished);
+        await(() -> left.tallies.unsentRequests.sum() + left.tallies.lostAsks.sum() == 3_000);
         stalled.countDown();
     }
 
     @Test
-    void an_ask_sent_to_an_already_removed_node_fails() {
-        left.transport.onNodeRemoved(right.id());
+    void an_ask_sent_to_an_already_removed_node_is_returned() {
+        assertThat(left.transport.onNodeRemoved(right.id())).succeedsWithin(1, TimeUnit.MINUTES);
         PendingAsk<Long> ask = left.ask("c1", LONG);
 
         assertThat(left.streamsTo(right).offer(1, 1, asking(ask, 1))).isTrue();
 
-        assertThat(ask).failsWithin(1, TimeUnit.MINUTES).withThrowableThat().withCauseInstanceOf(NotOwner.class);
+        await(() -> !left.takenBack.isEmpty());
+        assertThat(left.takenBack).map(RequestDelivery::replyTo).containsExactly(ask);
     }
 
     @Test
@@ -454,7 +453,7 @@ class StreamsTest {
         stalled.countDown();
         await(() -> right.tallies.incompleteBytes.sum() > 0);
         await(() -> MemoryBudget.of(right.system).usedBytes() > 0);
-        right.transport.onNodeRemoved(gone);
+        assertThat(right.transport.onNodeRemoved(gone)).succeedsWithin(1, TimeUnit.MINUTES);
 
         await(() -> right.tallies.incompleteBytes.sum() == 0);
         await(() -> MemoryBudget.of(right.system).usedBytes() == 0);
@@ -520,7 +519,7 @@ class StreamsTest {
         assertThat(quiet).succeedsWithin(1, TimeUnit.MINUTES);
         assertThat(MemoryBudget.of(left.system).usedBytes()).isPositive();
 
-        left.transport.onNodeRemoved(right.id());
+        assertThat(left.transport.onNodeRemoved(right.id())).succeedsWithin(1, TimeUnit.MINUTES);
 
         await(() -> MemoryBudget.of(left.system).usedBytes() == 0);
         assertThat(left.tallies.unsentRequests.sum()).isGreaterThanOrEqualTo(5_000 - MAX_SENT_BEFORE_PAUSE);

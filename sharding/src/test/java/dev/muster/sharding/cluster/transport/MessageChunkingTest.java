@@ -103,7 +103,7 @@ class MessageChunkingTest {
         private SendSequencer order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
         private int largeFrom;
         private StreamPosition sent = StreamPosition.START;
-        private ReceiveWindow window = new ReceiveWindow(StreamPosition.START, 0);
+        private ReceiveWindow window = new ReceiveWindow(StreamPosition.START, false);
         private ChunkAssembler assembler = new ChunkAssembler();
         private int lastNumber;
         private int offered;
@@ -217,7 +217,7 @@ class MessageChunkingTest {
             order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
             largeFrom = 0;
             sent = StreamPosition.START;
-            window = new ReceiveWindow(StreamPosition.START, 0);
+            window = new ReceiveWindow(StreamPosition.START, false);
             assembler = new ChunkAssembler();
         }
 

@@ -194,6 +194,40 @@ class AskOutcomeTest {
         assertThat(failureOf(ask)).isInstanceOf(target.hasResent ? AskTimeout.class : EntityException.class);
     }
 
+    @Test
+    void an_ask_that_expires_while_it_waits_on_this_node_is_not_applied_and_cannot_be_sent() {
+        PendingAsk<String> ask = asks.newAsk(new RecordingTarget(), "id", String.class, LONG);
+        ask.markWaiting();
+
+        ask.expire();
+        ask.markWaiting();
+
+        assertThat(ask.outcomeAfterExpiry()).isEqualTo(RequestOutcome.NOT_APPLIED);
+        assertThat(ask.tryEndWaiting()).isFalse();
+    }
+
+    @Test
+    void an_ask_that_expires_after_its_wait_has_an_unknown_outcome() {
+        PendingAsk<String> ask = asks.newAsk(new RecordingTarget(), "id", String.class, LONG);
+        ask.markWaiting();
+        assertThat(ask.tryEndWaiting()).isTrue();
+
+        ask.expire();
+
+        assertThat(ask.outcomeAfterExpiry()).isEqualTo(RequestOutcome.UNKNOWN);
+    }
+
+    @Test
+    void an_attempt_that_was_never_sent_does_not_hide_one_that_may_have_run() {
+        AskTimeout neverSent = new AskTimeout(
+                new AskTimeout.Circumstances("Type [id]", "Request", LONG, "1", null, ""), RequestOutcome.NOT_APPLIED);
+
+        assertThat(failureOf(retry(newTimeout(), neverSent, new UnserializableMessage("ends the retries"))))
+                .isInstanceOfSatisfying(
+                        AskTimeout.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+    }
+
     private static final class RecordingTarget implements AskTarget {
         private volatile boolean hasResent;
 

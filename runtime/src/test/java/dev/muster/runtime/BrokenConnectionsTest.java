@@ -1,0 +1,218 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.membership.NodeLease;
+import dev.muster.runtime.shutdown.ResourceStack;
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestOutcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSelection;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Breaks the connections between real nodes, each of which is behind a proxy, while the first keeps sending. */
+@Tag("real-time")
+class BrokenConnectionsTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    private final ResourceStack resources = new ResourceStack();
+    private final List<Node> nodes = new ArrayList<>();
+    private final List<Relay> proxies = new ArrayList<>();
+    private final Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger sent = new AtomicInteger();
+
+    @TempDir
+    private Path data;
+
+    public static final class Box extends EventSourcedEntity<Box, Integer, Box.Note> {
+        public record Where() implements Request<Box, Integer> {}
+
+        public record Note(int number) implements Request<Box, Void> {}
+
+        Box(int node, Queue<Integer> handled) {
+            super(0);
+            on(Where.class, where -> reply(node));
+            on(Note.class, note -> {
+                handled.add(note.number());
+                return done();
+            });
+        }
+
+        @Override
+        protected Integer apply(Integer state, Note event) {
+            return event.number();
+        }
+    }
+
+    private static final class Collector extends AbstractActor {
+        private final Queue<Integer> received;
+
+        Collector(Queue<Integer> received) {
+            this.received = received;
+        }
+
+        @Override
+        public Receive createReceive() {
+            return receiveBuilder().match(Integer.class, received::add).build();
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        proxies.forEach(Relay::resume);
+        resources.close();
+    }
+
+    @Test
+    void a_dead_message_connection_is_replaced_and_what_it_delivers_later_breaks_no_order() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(2, "20s");
+        Queue<Integer> plain = new ConcurrentLinkedQueue<>();
+        ((ExtendedActorSystem) nodes.get(1).system().classicSystem())
+                .systemActorOf(Props.create(Collector.class, () -> new Collector(plain)), "plain");
+        ActorSelection actor = nodes.get(0)
+                .system()
+                .classicSystem()
+                .actorSelection("pekko://muster@" + nodes.get(1).self().node().address() + "/system/plain");
+
+        Runnable deliverLate = proxies.get(1).stallOpenConnections(Relay.MESSAGES);
+        CompletionStage<Integer> ask = box.ask(new Box.Where(), LONG);
+        tellUntil(box, () -> {
+            actor.tell(sent.get(), ActorRef.noSender());
+            return !plain.isEmpty();
+        });
+        deliverLate.run();
+        tellUntil(box, () -> count(1, "late-messages-dropped") > 0);
+
+        assertThat(ask).succeedsWithin(LONG).isEqualTo(1);
+        assertAllArrivedInOrder();
+        assertThat(List.copyOf(plain)).isSorted();
+        assertThat(count(0, "connections-replaced")).isPositive();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_dead_control_connection_is_replaced_before_anyone_is_downed() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(2, "20s");
+
+        proxies.get(1).stallOpenConnections(Relay.CONTROL);
+        tellUntil(box, () -> count(0, "connections-replaced") > 0);
+        long answered = count(0, "probes-answered");
+        tellUntil(box, () -> count(0, "probes-answered") > answered + 2);
+
+        assertAllArrivedInOrder();
+        assertThat(nodes).flatMap(node -> node.membership().decisions()).isEmpty();
+    }
+
+    @Test
+    void tells_outlast_an_outage_that_costs_the_receiver_its_lease() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(2, "60s");
+
+        Runnable resumeMessages = proxies.get(1).stallOpenConnections(Relay.MESSAGES);
+        proxies.forEach(Relay::hang);
+        tellUntil(box, () -> !NodeLease.of(nodes.get(1).system()).isValid());
+        resumeMessages.run();
+        proxies.get(1).resume();
+        int sentBefore = sent.get();
+        tellUntil(box, () -> sent.get() > sentBefore + 10); // The messages return before the votes do.
+        proxies.get(0).resume();
+
+        assertAllArrivedInOrder();
+    }
+
+    @Test
+    void requests_wait_for_the_next_owner_of_a_silent_node_or_expire_as_not_applied() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(3, "2s");
+
+        proxies.get(2).hang();
+        await().atMost(LONG).until(() -> expiresAsNotApplied(box));
+        CompletableFuture<Integer> held = box.ask(new Box.Where(), LONG).toCompletableFuture();
+        CompletableFuture<Integer> heldOnce =
+                box.once("key").ask(new Box.Where(), LONG).toCompletableFuture();
+        tellUntil(box, held::isDone);
+
+        assertThat(held).succeedsWithin(LONG).isIn(0, 1);
+        assertThat(heldOnce).succeedsWithin(LONG).isIn(0, 1);
+        assertAllArrivedInOrder();
+    }
+
+    /** The request would appear among the handled numbers if it ran. */
+    private static boolean expiresAsNotApplied(EntityRef<Box> box) {
+        Throwable failure = box.ask(new Box.Note(-1), Duration.ofMillis(100))
+                .handle((reply, thrown) -> thrown)
+                .toCompletableFuture()
+                .join();
+        return failure instanceof AskTimeout timeout && timeout.outcome() == RequestOutcome.NOT_APPLIED;
+    }
+
+    private EntityRef<Box> startWithBoxOnLast(int size, String giveUpAfter) throws IOException {
+        for (int index = 0; index < size; index++) {
+            int number = index;
+            int bound = NodeStartTest.freePort();
+            proxies.add(resources.add(Relay.between(0, bound)));
+            Node.Builder builder = Node.named("broken")
+                    .data(data)
+                    .shards(6)
+                    .host("127.0.0.1")
+                    .port(proxies.get(index).port())
+                    .bind("127.0.0.1", bound)
+                    .settings(Map.of(
+                            "muster.downing.local.give-up-after",
+                            giveUpAfter,
+                            "muster.downing.local.stable-after",
+                            size == 2 ? giveUpAfter : "1s"))
+                    .entity(Box.class, () -> new Box(number, handled));
+            if (index > 0) {
+                builder.seeds(nodes.get(0).self().node().address());
+            }
+            nodes.add(resources.add(builder.start()));
+        }
+        AtomicInteger ids = new AtomicInteger();
+        return await().atMost(LONG)
+                .until(
+                        () -> nodes.get(0).entity(Box.class, "box-" + ids.incrementAndGet()),
+                        box -> box.ask(new Box.Where(), LONG)
+                                        .toCompletableFuture()
+                                        .join()
+                                == size - 1);
+    }
+
+    private void tellUntil(EntityRef<Box> box, Callable<Boolean> condition) {
+        await().atMost(LONG).pollInterval(Duration.ofMillis(10)).until(() -> {
+            box.tell(new Box.Note(sent.getAndIncrement()));
+            return condition.call();
+        });
+    }
+
+    private void assertAllArrivedInOrder() {
+        await().atMost(LONG).until(() -> handled.contains(sent.get() - 1));
+        assertThat(List.copyOf(handled))
+                .isEqualTo(IntStream.range(0, sent.get()).boxed().toList());
+    }
+
+    private long count(int node, String event) {
+        return nodes.get(node).membership().metrics().count(event);
+    }
+}
