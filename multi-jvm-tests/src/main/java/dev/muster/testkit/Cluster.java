@@ -1,13 +1,19 @@
 package dev.muster.testkit;
 
+import dev.muster.faults.Attachment;
+import dev.muster.faults.ConnectionType;
+import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.FaultyNetwork;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.limits.FillableDisk;
+import dev.muster.testkit.network.ArteryConnections;
 import dev.muster.testkit.network.NodeAttachments;
 import dev.muster.testkit.process.JvmProcess;
+import dev.muster.testkit.process.ProcessGoneException;
+import dev.muster.testkit.process.ProcessPausedException;
 import dev.muster.testkit.process.RemoteCall;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +25,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,14 +79,39 @@ public final class Cluster implements AutoCloseable {
         this.attachments = resources.attachments();
         this.launcher = new NodeLauncher(settings, resources.conductor(), attachments, recorder);
         FaultyNetwork faultyNetwork = resources.network();
-        this.faults =
-                new ClusterFaults(settings.faults(), faultyNetwork, attachments::nodeNames, recorder, settings.seed());
+        this.faults = new ClusterFaults(
+                settings.faults(),
+                faultyNetwork,
+                attachments::nodeNames,
+                this::selectConnections,
+                recorder,
+                settings.seed());
         this.nodeFaults = new NodeFaultExecutor(this, faults);
         this.network = faultyNetwork == null ? null : new Network(faultyNetwork, attachments, faults);
         FillableDisk fillableDisk = resources.disk();
         this.disk = fillableDisk == null ? null : new ClusterDisk(fillableDisk, recorder);
         this.diagnostics = new ClusterDiagnostics(nodes, resources, faults);
         this.waiter = new ConditionWaiter(recorder.events(), diagnostics);
+    }
+
+    /** Selects all connections if their sender cannot be asked, because it is paused, starting or not a node. */
+    private IntPredicate selectConnections(Direction direction, ConnectionType type) {
+        Optional<ClusterNode> sender = callableMembers()
+                .filter(node -> node.name().equals(direction.from()))
+                .findFirst();
+        if (type == ConnectionType.ALL || sender.isEmpty()) {
+            return sourcePort -> true;
+        }
+        Attachment target = attachments.getOrAttach(direction.to());
+        String host = target.host();
+        int port = target.port();
+        try {
+            List<Integer> ports = sender.get()
+                    .call(node -> ArteryConnections.sourcePorts(Adapter.toClassic(node.system()), type, host, port));
+            return ports::contains;
+        } catch (ProcessGoneException | ProcessPausedException concurrentFault) {
+            return sourcePort -> true;
+        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.ActiveFaults;
+import dev.muster.faults.ConnectionType;
 import dev.muster.faults.Direction;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultPlan;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
@@ -19,11 +21,19 @@ final class ClusterFaults {
     private final DeclaredFaults declared;
     private final @Nullable FaultyNetwork network;
     private final Supplier<List<String>> nodeNames;
+    private final ConnectionSelector connections;
     private final TestRecorder recorder;
     private final SplittableRandom random;
     private final ActiveFaults active = new ActiveFaults();
     private final List<FaultInForce> activeHandles = new ArrayList<>();
     private Runnable nodeFaultListener = () -> {};
+
+    /** Finds the connections of one type. It may call a node, so it runs without the lock. */
+    @FunctionalInterface
+    interface ConnectionSelector {
+        /** Returns a test for the source ports of the matching connections that were opened in the direction. */
+        IntPredicate sourcePorts(Direction direction, ConnectionType type);
+    }
 
     /**
      * Creates a tracker without active faults.
@@ -34,11 +44,13 @@ final class ClusterFaults {
             DeclaredFaults declared,
             @Nullable FaultyNetwork network,
             Supplier<List<String>> nodeNames,
+            ConnectionSelector connections,
             TestRecorder recorder,
             long seed) {
         this.declared = declared;
         this.network = network;
         this.nodeNames = nodeNames;
+        this.connections = connections;
         this.recorder = recorder;
         this.random = new SplittableRandom(seed);
     }
@@ -66,6 +78,9 @@ final class ClusterFaults {
             activeHandles.add(startedFault);
             try {
                 applyToNetwork();
+                if (effect instanceof Effect.ProxyRestart restart) {
+                    resetConnectionsOf(restart.name());
+                }
             } catch (RuntimeException failure) {
                 startedFault.heal();
                 throw failure;
@@ -94,6 +109,29 @@ final class ClusterFaults {
                 reset(network, pair);
             }
         }
+    }
+
+    private void resetConnectionsOf(String name) {
+        if (network != null) {
+            for (String other : nodeNames()) {
+                if (!other.equals(name)) {
+                    reset(network, new Direction(name, other));
+                }
+            }
+        }
+    }
+
+    /** Silences the selected connections for good, and returns their number. */
+    int silence(Effect.DeadConnection effect) {
+        requireUsable(effect);
+        int count = 0;
+        if (network != null) {
+            for (Direction direction : effect.directions(nodeNames())) {
+                count += network.silenceConnections(direction, connections.sourcePorts(direction, effect.type()));
+            }
+        }
+        recorder.recordAction(effect + ", connections silenced: " + count);
+        return count;
     }
 
     private static void reset(FaultyNetwork network, Direction pair) {

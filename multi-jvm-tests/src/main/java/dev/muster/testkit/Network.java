@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.Attachment;
+import dev.muster.faults.ConnectionType;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultyNetwork;
@@ -157,6 +158,29 @@ public final class Network {
      */
     public void reset(ClusterNode first, ClusterNode second) {
         faults.reset(new Effect.Reset(Links.of(first.name(), second.name())));
+    }
+
+    /**
+     * Makes an established connection die silently, as when a firewall forgets it: both of its directions deliver
+     * nothing more, and neither end sees a reset. Other connections and new ones work. The connection never recovers,
+     * even after {@link #heal}, so the nodes have to replace it. Requires {@code FaultKind.DEAD_CONNECTION}.
+     *
+     * @param from the node that opened the connection and sends its messages on it
+     * @param type which connections die. The kit asks {@code from} for their ports, so if that node is paused, all its
+     *     connections to {@code to} die
+     * @return the number of connections that died, which is 0 if none of that type was established
+     */
+    public int deadConnection(ClusterNode from, ClusterNode to, ConnectionType type) {
+        return faults.silence(new Effect.DeadConnection(type, Links.of(from.name(), to.name())));
+    }
+
+    /**
+     * Takes down a proxy that carries all connections of {@code node}, such as a sidecar. The connections from and to
+     * the node are reset, and new ones are refused until the fault is healed. This includes the connections to hosts
+     * that were added with {@link #attach}. Requires {@code FaultKind.PROXY_RESTART}.
+     */
+    public FaultInForce proxyRestart(ClusterNode node) {
+        return begin(new Effect.ProxyRestart(node.name()));
     }
 
     /** Ends all network faults. */

@@ -160,6 +160,8 @@ public final class PlanRun implements AutoCloseable {
             nodeFaults.restart(restart.name());
         } else if (effect instanceof Effect.Reset reset) {
             faults.reset(reset);
+        } else if (effect instanceof Effect.DeadConnection dead) {
+            faults.silence(dead);
         } else {
             FaultInForce fault = faults.begin(effect);
             synchronized (this) {

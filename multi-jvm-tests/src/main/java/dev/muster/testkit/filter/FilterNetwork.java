@@ -53,7 +53,9 @@ public final class FilterNetwork implements FaultyNetwork {
             FaultKind.REORDERING,
             FaultKind.DELAY,
             FaultKind.BANDWIDTH,
-            FaultKind.RESET);
+            FaultKind.RESET,
+            FaultKind.DEAD_CONNECTION,
+            FaultKind.PROXY_RESTART);
 
     private final NodeCalls calls;
     private final IntSupplier ports;

@@ -112,6 +112,8 @@ public final class ActiveFaults {
                 .anyMatch(handle -> handle.effect.kind() == kind
                         && ((handle.effect instanceof Effect.OnNode onNode
                                         && onNode.name().equals(name))
+                                || (handle.effect instanceof Effect.ProxyRestart restart
+                                        && restart.name().equals(name))
                                 || (handle.effect instanceof Effect.DiskFull full && full.covers(name))));
     }
 
@@ -149,15 +151,25 @@ public final class ActiveFaults {
         LinkFaults faults = all;
         LinkState.Passage passage = LinkState.Passage.OPEN;
         for (Handle handle : active) {
-            if (passage != LinkState.Passage.REJECT && handle.cut.contains(direction)) {
-                passage = handle.effect instanceof Effect.Reject ? LinkState.Passage.REJECT : LinkState.Passage.CUT;
-            }
+            passage = passageUnder(handle, direction, passage);
             if (handle.effect instanceof Effect.OnLinks onLinks
                     && onLinks.links().explicitlyIncludes(direction)) {
                 faults = onLinks.on(faults);
             }
         }
         return new LinkState(passage, faults);
+    }
+
+    /** A rejecting firewall takes precedence over a proxy that is down, and both over a silent cut. */
+    private static LinkState.Passage passageUnder(Handle handle, Direction direction, LinkState.Passage before) {
+        boolean isCut = handle.cut.contains(direction);
+        if (before == LinkState.Passage.REJECT || (isCut && handle.effect instanceof Effect.Reject)) {
+            return LinkState.Passage.REJECT;
+        }
+        if (handle.effect instanceof Effect.ProxyRestart restart && restart.covers(direction)) {
+            return LinkState.Passage.PROXY_DOWN;
+        }
+        return isCut && before == LinkState.Passage.OPEN ? LinkState.Passage.CUT : before;
     }
 
     /** Returns the current state of every direction between the named nodes. */

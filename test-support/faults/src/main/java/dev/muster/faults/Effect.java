@@ -444,6 +444,57 @@ public sealed interface Effect {
         }
     }
 
+    /**
+     * Silently drops the packets of established TCP connections, in both directions and without a reset, like a
+     * firewall that has forgotten them. The connections never recover, so the fault has no duration. Other connections
+     * and new ones work.
+     *
+     * @param type which of the connections of each direction die
+     * @param links the directions in which the connections were opened
+     */
+    record DeadConnection(ConnectionType type, Links links) implements Effect {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.DEAD_CONNECTION;
+        }
+
+        /**
+         * Returns the affected directions, each from the node that opened the connection to the node that accepted it.
+         *
+         * @param names all node names; used only if the effect applies to all links
+         */
+        public SortedSet<Direction> directions(Collection<String> names) {
+            return Directions.resolve(links, names);
+        }
+
+        @Override
+        public String toString() {
+            return "dead-connection " + type.word() + " " + links;
+        }
+    }
+
+    /**
+     * Restarts a proxy that carries all connections of the node {@code name}, such as a sidecar. The connections from
+     * and to the node are reset when the fault begins, and new ones are refused until it ends; see
+     * {@link LinkState.Passage#PROXY_DOWN}. The node itself keeps running.
+     */
+    record ProxyRestart(String name) implements Effect {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.PROXY_RESTART;
+        }
+
+        /** Returns whether the direction leads from or to the node. */
+        public boolean covers(Direction direction) {
+            return direction.from().equals(name) || direction.to().equals(name);
+        }
+
+        @Override
+        public String toString() {
+            return "proxy-restart " + name;
+        }
+    }
+
     /** Fills the disks of the named nodes, or of all nodes if {@code names} is empty. */
     record DiskFull(List<String> names) implements Effect {
         /** Fills the disk of every node. */

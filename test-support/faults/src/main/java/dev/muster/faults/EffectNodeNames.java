@@ -28,6 +28,10 @@ final class EffectNodeNames {
             return distinctNames(partial.left(), partial.right());
         } else if (effect instanceof Effect.Reset reset) {
             return namesIn(reset.links());
+        } else if (effect instanceof Effect.DeadConnection dead) {
+            return namesIn(dead.links());
+        } else if (effect instanceof Effect.ProxyRestart restart) {
+            return List.of(restart.name());
         } else if (effect instanceof Effect.DiskFull full) {
             return distinctNames(full.names());
         } else if (effect instanceof Effect.Jitter) {

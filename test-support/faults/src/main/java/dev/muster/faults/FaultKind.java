@@ -50,7 +50,11 @@ public enum FaultKind {
     /** A node's wall clock is skewed. */
     CLOCK,
     /** A node's disk is full. */
-    DISK_FULL;
+    DISK_FULL,
+    /** An established TCP connection silently stops delivering, while new connections work. */
+    DEAD_CONNECTION,
+    /** A node's connections are reset, and new ones are refused until the fault ends. */
+    PROXY_RESTART;
 
     /** Returns the keyword of this kind in a plan: its name in lower case with hyphens, such as {@code disk-full}. */
     public String word() {
@@ -58,10 +62,10 @@ public enum FaultKind {
     }
 
     /**
-     * Returns whether a fault of this kind is instantaneous and so has no duration. This is true for {@link #RESTART}
-     * and {@link #RESET}.
+     * Returns whether a fault of this kind is instantaneous and so has no duration. This is true for {@link #RESTART},
+     * {@link #RESET} and {@link #DEAD_CONNECTION}.
      */
     public boolean isInstant() {
-        return this == RESTART || this == RESET;
+        return this == RESTART || this == RESET || this == DEAD_CONNECTION;
     }
 }

@@ -121,7 +121,19 @@ final class FaultLineFormat {
             case RESET -> new Effect.Reset(readLinks());
             case CLOCK -> new Effect.Clock(readNodeName(), parseOffset(nextToken("the offset")));
             case DISK_FULL -> parseDiskFull(nextToken("the names"));
+            case DEAD_CONNECTION -> new Effect.DeadConnection(readConnectionType(), readLinks());
+            case PROXY_RESTART -> new Effect.ProxyRestart(readNodeName());
         };
+    }
+
+    private ConnectionType readConnectionType() {
+        String token = nextToken("the connection");
+        for (ConnectionType type : ConnectionType.values()) {
+            if (type.word().equals(token)) {
+                return type;
+            }
+        }
+        throw new IllegalArgumentException("the connection must be message, control or all, was [" + token + "]");
     }
 
     private Slowness readSlowness() {

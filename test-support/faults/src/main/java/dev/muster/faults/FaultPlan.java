@@ -33,12 +33,14 @@ import java.util.Set;
  * 40s reset n1,n2&gt;n3
  * 40s clock n1 +1h 10s
  * 40s disk-full all 10s
+ * 50s dead-connection message n1&gt;n2
+ * 50s proxy-restart n1 1.5s
  * </pre>
  *
- * <p>A line consists of the start time, the kind of fault, its arguments and the duration. {@code restart} and
- * {@code reset} have no duration. Times take the unit ns, us, ms, s, m or h. Blank lines and lines that start with
- * {@code #} are ignored. The {@code key=value} options may be omitted; they default to the values shown above, except
- * that {@code tail} defaults to 0.
+ * <p>A line consists of the start time, the kind of fault, its arguments and the duration. {@code restart},
+ * {@code reset} and {@code dead-connection} have no duration. Times take the unit ns, us, ms, s, m or h. Blank lines
+ * and lines that start with {@code #} are ignored. The {@code key=value} options may be omitted; they default to the
+ * values shown above, except that {@code tail} defaults to 0.
  *
  * <pre>{@code
  * FaultPlan plan = FaultPlan.parse("5s partition n1|n2,n3 10s").requireNames(List.of("n1", "n2", "n3"));
@@ -84,9 +86,12 @@ public record FaultPlan(List<Fault> faults) {
         return new FaultPlan(faults);
     }
 
-    /** Generates a random plan from all kinds of fault; see {@link #random(long, List, long, Set)}. */
+    /**
+     * Generates a random plan from the kinds {@link FaultKind#CRASH} to {@link FaultKind#DISK_FULL}. This set is fixed,
+     * so that a seed keeps its plan. For other kinds, use {@link #random(long, List, long, Set)}.
+     */
     public static FaultPlan random(long seed, List<String> names, long durationNanos) {
-        return random(seed, names, durationNanos, EnumSet.allOf(FaultKind.class));
+        return random(seed, names, durationNanos, EnumSet.range(FaultKind.CRASH, FaultKind.DISK_FULL));
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.muster.faults;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 
 /**
  * A network between processes on this machine into whose links faults can be injected. Implementations are thread safe.
@@ -42,6 +43,21 @@ public interface FaultyNetwork extends AutoCloseable {
      * @throws UnsupportedOperationException if resets are unsupported; see {@link #cannot}
      */
     void reset(String first, String second);
+
+    /**
+     * Makes established TCP connections deliver nothing more in either direction, not even a close or a reset from one
+     * of their ends. New connections are not affected. By default, this is unsupported.
+     *
+     * @param direction leads from the node that opened the connections to the node that accepted them at its port
+     * @param sourcePorts selects the connections by their port at the node that opened them
+     * @return the number of connections that were selected
+     * @throws IllegalArgumentException if one of the nodes is not attached
+     * @throws UnsupportedOperationException if dead connections are unsupported; see {@link #cannot}
+     */
+    default int silenceConnections(Direction direction, IntPredicate sourcePorts) {
+        throw new UnsupportedOperationException("mode " + mode() + " cannot silence a connection, because "
+                + cannot(FaultKind.DEAD_CONNECTION).orElse("it does not track connections"));
+    }
 
     /** Returns a human-readable report of the current rules and their counters. */
     String describe();

@@ -29,7 +29,12 @@ public record LinkState(Passage passage, LinkFaults faults) {
          * process were listening, and an end of an existing connection is reset when it next sends. Other packets are
          * dropped silently. Set both directions, as {@link Effect.Reject} does.
          */
-        REJECT
+        REJECT,
+        /**
+         * The proxy at one end is restarting; see {@link Effect.ProxyRestart}. This is the same as {@link #REJECT},
+         * except that a network may also refuse a connection by accepting it and resetting it at once.
+         */
+        PROXY_DOWN
     }
 
     /** Returns a copy that is cut and has the same faults. */
@@ -44,6 +49,6 @@ public record LinkState(Passage passage, LinkFaults faults) {
 
     /** Returns whether the direction answers TCP segments with resets. */
     public boolean isRejecting() {
-        return passage == Passage.REJECT;
+        return passage == Passage.REJECT || passage == Passage.PROXY_DOWN;
     }
 }

@@ -94,7 +94,16 @@ final class SwarmPlanGenerator {
             case RESET -> new Effect.Reset(randomLinks());
             case CLOCK -> new Effect.Clock(randomNodeName(), randomClockOffsetNanos());
             case DISK_FULL -> nextDouble() < 0.5 ? Effect.DiskFull.ALL : new Effect.DiskFull(List.of(randomNodeName()));
+            case DEAD_CONNECTION -> randomDeadConnection();
+            case PROXY_RESTART -> new Effect.ProxyRestart(randomNodeName());
         };
+    }
+
+    /** Picks one direction, because the fault is hardest to notice while all other connections work. */
+    private Effect randomDeadConnection() {
+        List<ConnectionType> types = List.of(ConnectionType.MESSAGE, ConnectionType.CONTROL, ConnectionType.ALL);
+        List<String> ends = shuffledNames();
+        return new Effect.DeadConnection(types.get(nextBelow(types.size())), Links.of(ends.get(0), ends.get(1)));
     }
 
     private Reordering randomReordering() {

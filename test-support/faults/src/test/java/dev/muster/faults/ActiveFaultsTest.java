@@ -186,4 +186,18 @@ class ActiveFaultsTest {
             assertThat(seen).as("seed %d", seed).isEqualTo(new ActiveFaults().states(NAMES));
         }
     }
+
+    @Test
+    void a_proxy_restart_refuses_both_directions_of_its_node_and_overrides_a_cut() {
+        SplittableRandom random = new SplittableRandom(1);
+        ActiveFaults.Handle restart = active.begin(new Effect.ProxyRestart("n1"), random);
+        active.begin(new Effect.OneWay(Links.of("n1", "n2")), random);
+
+        assertThat(active.state(new Direction("n1", "n2")).passage()).isEqualTo(LinkState.Passage.PROXY_DOWN);
+        assertThat(active.state(new Direction("n3", "n1")).passage()).isEqualTo(LinkState.Passage.PROXY_DOWN);
+        assertThat(active.state(new Direction("n2", "n3"))).isEqualTo(LinkState.CLEAR);
+
+        active.end(restart);
+        assertThat(active.state(new Direction("n1", "n2")).passage()).isEqualTo(LinkState.Passage.CUT);
+    }
 }

@@ -46,6 +46,10 @@ class FaultPlanTest {
             40s clock n1 -500ms forever
             40s disk-full all 10s
             40s disk-full n1,n2 10s
+            50s dead-connection message n1>n2
+            50s dead-connection control n1,n2>n3
+            50s dead-connection all all
+            50s proxy-restart n1 1.3s
             """;
 
     @ParameterizedTest
@@ -182,6 +186,9 @@ class FaultPlanTest {
                 "1s clock n1 +1d 8s        ; the offset must be a time like 12.5s, was [1d]",
                 "1s clock n1 +-1h 8s       ; the offset must be a time like 12.5s, was [-1h]",
                 "1s clock n1,n2 +1h 8s     ; 'expected one name, was [n1, n2]'",
+                "1s dead-connection n1>n2  ; the connection must be message, control or all, was [n1>n2]",
+                "1s dead-connection all n1>n2 8s ; unexpected extra word [8s]",
+                "1s proxy-restart n1       ; the duration is missing",
                 "1s disk-full 8s           ; the duration is missing",
                 "1s disk-full n1>n2 8s     ; 'names must not be empty or contain = > |, was [n1>n2]'",
                 "1s disk_full all 8s       ; unknown kind of fault [disk_full]",
@@ -197,12 +204,12 @@ class FaultPlanTest {
         Set<FaultPlan> plans = new HashSet<>();
         Set<FaultKind> seen = EnumSet.noneOf(FaultKind.class);
         for (int seed = 0; seed < 1_000; seed++) {
-            FaultPlan plan = FaultPlan.random(seed, NAMES, 60 * SECOND);
+            FaultPlan plan = FaultPlan.random(seed, NAMES, 60 * SECOND, EnumSet.allOf(FaultKind.class));
             plans.add(plan);
             plan.faults().forEach(fault -> seen.add(fault.effect().kind()));
 
             assertThat(FaultPlan.parse(plan.print())).as("seed %d", seed).isEqualTo(plan);
-            assertThat(FaultPlan.random(seed, NAMES, 60 * SECOND))
+            assertThat(FaultPlan.random(seed, NAMES, 60 * SECOND, EnumSet.allOf(FaultKind.class)))
                     .as("seed %d", seed)
                     .isEqualTo(plan);
             assertThat(plan.endNanos()).as("seed %d", seed).isLessThanOrEqualTo(60 * SECOND);
@@ -237,6 +244,14 @@ class FaultPlanTest {
         }
 
         assertThat(hash).isEqualTo(-1211078336162304129L);
+    }
+
+    @Test
+    void a_plan_without_named_kinds_has_no_dead_connection_or_proxy_restart() {
+        for (int seed = 0; seed < 100; seed++) {
+            assertThat(FaultPlan.random(seed, NAMES, 60 * SECOND).print())
+                    .doesNotContain("dead-connection", "proxy-restart");
+        }
     }
 
     @Test

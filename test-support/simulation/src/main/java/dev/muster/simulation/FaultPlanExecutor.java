@@ -95,7 +95,7 @@ public final class FaultPlanExecutor {
     /** Returns the feature that this kind of fault needs and the virtual network lacks, if any. */
     private static Optional<String> findMissingCapability(FaultKind kind) {
         return switch (kind) {
-            case RESET -> Optional.of("connections");
+            case RESET, DEAD_CONNECTION, PROXY_RESTART -> Optional.of("connections");
             case CLOCK -> Optional.of("wall clocks that jump");
             case DISK_FULL -> Optional.of("disks");
             case CRASH, RESTART, PAUSE, BLOCK, SLOW, JITTER -> Optional.empty();

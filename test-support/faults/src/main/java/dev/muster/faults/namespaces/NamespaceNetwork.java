@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
 
 /**
  * A network in which each node has its own Linux network namespace, and every packet between two nodes passes through a
@@ -150,6 +151,11 @@ public final class NamespaceNetwork implements FaultyNetwork {
     @Override
     public void reset(String first, String second) {
         loop.deliverFrom(packetSwitch -> packetSwitch.reset(first, second));
+    }
+
+    @Override
+    public int silenceConnections(Direction direction, IntPredicate sourcePorts) {
+        return loop.withSwitch(packetSwitch -> packetSwitch.silence(direction, sourcePorts));
     }
 
     @Override

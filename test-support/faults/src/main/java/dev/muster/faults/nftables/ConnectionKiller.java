@@ -2,11 +2,12 @@ package dev.muster.faults.nftables;
 
 import dev.muster.faults.machine.SystemProgram;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Closes TCP connections of other processes, using ss(8) and the kernel's SOCK_DESTROY. */
+/** Lists and closes TCP connections of other processes, using ss(8) and the kernel's SOCK_DESTROY. */
 final class ConnectionKiller {
     private ConnectionKiller() {}
 
@@ -35,6 +36,14 @@ final class ConnectionKiller {
             throw new UnsupportedOperationException(
                     "connections cannot be reset, because this kernel was built without INET_DIAG_DESTROY");
         }
+    }
+
+    /** Returns the source ports of the established connections from an address to {@code host:port}. */
+    static List<Integer> listSourcePorts(String fromAddress, String toAddressAndPort) throws IOException {
+        return listEstablished(SystemProgram.find("ss").orElseThrow(), fromAddress, toAddressAndPort).stream()
+                .map(connection -> connection.substring(0, connection.indexOf(' ')))
+                .map(source -> Integer.valueOf(source.substring(source.lastIndexOf(':') + 1)))
+                .toList();
     }
 
     /**

@@ -100,6 +100,29 @@ record NftRuleBuilder(String table, AddressBlock block) {
         return String.join("\n", lines) + "\n";
     }
 
+    /**
+     * Returns the script that drops both directions of the connections from the given source ports. A SYN removes its
+     * connection from the set, because the kernel may give the same port to a new connection.
+     */
+    String silenceScript(Endpoint from, List<Integer> sourcePorts, Endpoint to, int port) {
+        String forwardKey = "ip saddr . tcp sport . ip daddr . tcp dport";
+        String reverseKey = "ip daddr . tcp dport . ip saddr . tcp sport";
+        String rule = "add rule ip " + table + " silencing ip daddr @block ";
+        List<String> lines = new ArrayList<>(List.of(
+                "add set ip " + table + " silenced { type ipv4_addr . inet_service . ipv4_addr . inet_service;"
+                        + " flags dynamic; size 65535; }",
+                "add chain ip " + table + " silencing { type filter hook input priority filter + 1; policy accept; }",
+                "flush chain ip " + table + " silencing",
+                rule + "tcp flags & (syn | ack) == syn delete @silenced { " + forwardKey + " }",
+                rule + forwardKey + " @silenced counter drop",
+                rule + reverseKey + " @silenced counter drop"));
+        for (int sourcePort : sourcePorts) {
+            lines.add("add element ip " + table + " silenced { " + from.address() + " . " + sourcePort + " . "
+                    + to.address() + " . " + port + " }");
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
     private void addDirectionRules(
             Endpoint from, Endpoint to, LinkState state, boolean isReverseCut, List<String> lines) {
         String name = from.number() + "_" + to.number();

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
 
 /**
  * A network in which each node has its own loopback address and an nftables table injects the faults. The table matches
@@ -138,7 +139,8 @@ public final class NftablesNetwork implements FaultyNetwork {
             case REPLAY -> Optional.of(NftRuleBuilder.NO_REPLAY);
             case REORDERING -> Optional.of(NftRuleBuilder.NO_REORDERING);
             case DUPLICATION -> duplicationUnsupportedReason;
-            case RESET -> ConnectionKiller.unavailableReason();
+            case RESET, DEAD_CONNECTION -> ConnectionKiller.unavailableReason();
+            case PROXY_RESTART -> ConnectionKiller.unavailableReason().or(nftClient::rejectionUnsupportedReason);
             default -> Optional.empty();
         };
     }
@@ -202,6 +204,27 @@ public final class NftablesNetwork implements FaultyNetwork {
                     requireEndpoint(first).address(), requireEndpoint(second).address());
         } catch (IOException e) {
             throw new UncheckedIOException("Failed to reset the connections between " + first + " and " + second, e);
+        }
+    }
+
+    @Override
+    public synchronized int silenceConnections(Direction direction, IntPredicate sourcePorts) {
+        requireOpen();
+        Optional<String> reason = ConnectionKiller.unavailableReason();
+        if (reason.isPresent()) {
+            throw new UnsupportedOperationException("connections cannot be silenced, because " + reason.get());
+        }
+        NftRuleBuilder.Endpoint from = requireEndpoint(direction.from());
+        NftRuleBuilder.Endpoint to = requireEndpoint(direction.to());
+        try {
+            List<Integer> selected =
+                    ConnectionKiller.listSourcePorts(from.address(), to.address() + ":" + port).stream()
+                            .filter(sourcePorts::test)
+                            .toList();
+            nftClient.apply(rules.silenceScript(from, selected, to, port));
+            return selected.size();
+        } catch (IOException e) {
+            throw new UncheckedIOException("Failed to silence the connections of " + direction, e);
         }
     }
 

@@ -12,6 +12,8 @@ public enum PacketDropReason {
     TOO_MANY_UNDER_WAY,
     /** The packet belongs to a connection that was reset; its sender received another reset. */
     RESET,
+    /** The packet belongs to a connection that was silenced. */
+    SILENCED,
     /** The direction rejects TCP segments; the sender received a reset. */
     REJECTED,
     /** No node has the destination address, or the source address is not the sender's. */

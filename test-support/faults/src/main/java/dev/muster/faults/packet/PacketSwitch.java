@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -137,6 +138,10 @@ public final class PacketSwitch {
             TcpFlow.resetReplyTo(segment).ifPresent(resetReply -> deliveries.add(new PacketDelivery(from, resetReply)));
             return deliveries;
         }
+        if (segment != null && flows.isSilenced(segment)) {
+            link.countDrop(PacketDropReason.SILENCED);
+            return tick(nowNanos);
+        }
         link.transmit(nowNanos, randomBits, packet);
         return tick(nowNanos);
     }
@@ -190,6 +195,17 @@ public final class PacketSwitch {
             deliveries.add(new PacketDelivery(reset.destinationAddress() == addressOf(first) ? first : second, reset));
         }
         return deliveries;
+    }
+
+    /**
+     * Drops all further segments of the open TCP connections that were opened in the direction from the selected ports.
+     *
+     * @return the number of these connections
+     * @throws IllegalArgumentException if one of the nodes is not attached
+     */
+    public int silence(Direction direction, IntPredicate sourcePorts) {
+        requireLink(direction);
+        return flows.silence(addressOf(direction.from()), addressOf(direction.to()), sourcePorts);
     }
 
     private int addressOf(String name) {

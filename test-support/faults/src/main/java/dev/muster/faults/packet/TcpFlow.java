@@ -3,6 +3,8 @@ package dev.muster.faults.packet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the sequence numbers of one TCP connection, so that the switch can forge resets that both ends accept.
@@ -16,6 +18,9 @@ final class TcpFlow {
     private final Endpoint lower;
     private final Endpoint higher;
     private boolean isReset;
+    private boolean isSilenced;
+    /** The end that sent the SYN, or null if the switch has not seen it or the connection is closing. */
+    private @Nullable Endpoint opener;
 
     /** The highest sequence and acknowledgment numbers that one end has sent. */
     private static final class Endpoint {
@@ -69,13 +74,32 @@ final class TcpFlow {
      * starts a new connection.
      */
     boolean trackAndCheckReset(TcpSegment segment) {
+        Endpoint sender = segment.from() == lower.addressAndPort ? lower : higher;
         if (segment.isInitialSyn()) {
             isReset = false;
+            isSilenced = false;
+            opener = sender;
             lower.clear();
             higher.clear();
+        } else if (segment.isReset() || segment.isFin()) {
+            opener = null;
         }
-        (segment.from() == lower.addressAndPort ? lower : higher).recordSent(segment);
+        sender.recordSent(segment);
         return isReset;
+    }
+
+    /** Silences the connection if it is open and was opened from a matching port, and returns whether it was. */
+    boolean silenceIfOpenedFrom(int address, IntPredicate ports) {
+        boolean isSelected = !isReset
+                && opener != null
+                && (int) (opener.addressAndPort >> 16) == address
+                && ports.test((int) (opener.addressAndPort & 0xFFFF));
+        isSilenced |= isSelected;
+        return isSelected;
+    }
+
+    boolean isSilenced() {
+        return isSilenced;
     }
 
     /** Marks the connection as reset and returns the RST packets for both ends. */

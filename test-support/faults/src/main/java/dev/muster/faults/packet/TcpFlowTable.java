@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /** A bounded table of observed TCP connections, which evicts the least recently used one. Not thread safe. */
 final class TcpFlowTable {
@@ -30,5 +31,22 @@ final class TcpFlowTable {
             }
         });
         return resets;
+    }
+
+    /** Silences the open connections from the selected ports of one address to another, and returns their number. */
+    int silence(int fromAddress, int toAddress, IntPredicate sourcePorts) {
+        int count = 0;
+        for (Map.Entry<TcpFlow.Key, TcpFlow> entry : flows.entrySet()) {
+            if (entry.getKey().isBetween(fromAddress, toAddress)
+                    && entry.getValue().silenceIfOpenedFrom(fromAddress, sourcePorts)) {
+                count++;
+            }
+        }
+        return count;
+    }
+
+    boolean isSilenced(TcpSegment segment) {
+        TcpFlow flow = flows.get(TcpFlow.Key.of(segment));
+        return flow != null && flow.isSilenced();
     }
 }

@@ -59,6 +59,10 @@ record TcpSegment(long from, long to, int sequence, int acknowledgement, int fla
         return hasFlag(RST);
     }
 
+    boolean isFin() {
+        return hasFlag(FIN);
+    }
+
     /** Returns whether this segment requests a new connection. */
     boolean isInitialSyn() {
         return hasFlag(SYN) && !hasFlag(ACK);

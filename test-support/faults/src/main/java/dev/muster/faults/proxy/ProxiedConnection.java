@@ -34,6 +34,7 @@ final class ProxiedConnection {
     private final Selector selector;
     private final Route route;
     private final String name;
+    private final int sourcePort;
     private final StreamBuffer forward;
     private final StreamBuffer reverse;
     private final ConnectionLeg client;
@@ -44,6 +45,7 @@ final class ProxiedConnection {
         this.selector = selector;
         this.route = route;
         this.name = String.valueOf(accepted.getRemoteAddress());
+        this.sourcePort = accepted.socket().getPort();
         this.forward = new StreamBuffer(route.forward(), nowNanos);
         this.reverse = new StreamBuffer(route.reverse(), nowNanos);
         this.client = new ConnectionLeg(accepted, selector, this, forward, reverse);
@@ -52,6 +54,21 @@ final class ProxiedConnection {
 
     boolean isEnded() {
         return state == State.ENDED;
+    }
+
+    /** Returns whether the connection has reached the target node and the client has not closed it. */
+    boolean isOpen() {
+        return state == State.OPEN && forward.isSourceOpen();
+    }
+
+    int sourcePort() {
+        return sourcePort;
+    }
+
+    /** Discards everything that either end sends from now on, including its close or reset. */
+    void silence() {
+        forward.onSinkClosed();
+        reverse.onSinkClosed();
     }
 
     /** Returns whether the client is the sending node of {@code link}. */
@@ -84,6 +101,9 @@ final class ProxiedConnection {
 
     /** Makes all progress that is possible now, and updates the selector interests of both sockets. */
     void pump(long nowNanos) {
+        if (route.forward().faults().state().isRejecting()) {
+            reset();
+        }
         if (state == State.HELD) {
             connectUnlessCut(nowNanos);
         }

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -136,6 +137,19 @@ final class ProxyLoop implements AutoCloseable {
                 .filter(connection -> connection.wasOpenedAlong(forward) || connection.wasOpenedAlong(reverse))
                 .forEach(ProxiedConnection::reset);
         completePendingCloses();
+    }
+
+    /**
+     * Silences the connections that were opened along the link from the selected ports, and returns their number. Must
+     * be called on the proxy thread.
+     */
+    int silenceConnections(ProxyLink link, IntPredicate sourcePorts) {
+        List<ProxiedConnection> selected = connections.stream()
+                .filter(connection -> connection.isOpen() && connection.wasOpenedAlong(link))
+                .filter(connection -> sourcePorts.test(connection.sourcePort()))
+                .toList();
+        selected.forEach(ProxiedConnection::silence);
+        return selected.size();
     }
 
     /** A registered channel closes its socket only during the next selection, so this forces one. */

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 
 /**
  * A network in which each node advertises its own loopback address, on which a TCP proxy in this JVM listens. The node
@@ -33,6 +34,8 @@ import java.util.Optional;
  *       target node sees the connection after the cut heals, unless the client has closed it by then. In the open
  *       direction of a one-way cut, connections work and carry the client's data.
  *   <li>Connecting to a node that is not listening succeeds and is reset immediately, instead of being refused.
+ *   <li>Connecting from or to a node whose proxy is down also succeeds and is reset immediately.
+ *   <li>The proxy keeps reading a silenced connection and discards the bytes, so the sender's window never fills.
  *   <li>Delays apply to each chunk as it is read. A delay range never reorders bytes, and connecting is not delayed.
  *   <li>All connections of a direction share its bandwidth, and a sender that exceeds it is slowed down.
  *   <li>Corruption flips one bit in a chunk of at most 1460 bytes. The application receives it, because the proxy sends
@@ -143,7 +146,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     public synchronized void set(Direction direction, LinkState state) {
         requireAttached(direction);
         requireSupported(state.faults());
-        if (state.isRejecting()) {
+        if (state.passage() == LinkState.Passage.REJECT) {
             throw new UnsupportedOperationException(
                     "Mode PROXY does not support a rejecting firewall, because the proxy "
                             + "must accept a connection to identify its sender");
@@ -177,6 +180,13 @@ public final class ProxyNetwork implements FaultyNetwork {
                     routingTable.getOrCreateLink(forward), routingTable.getOrCreateLink(forward.reversed()));
             return forward;
         });
+    }
+
+    @Override
+    public synchronized int silenceConnections(Direction direction, IntPredicate sourcePorts) {
+        requireAttached(direction);
+        return loop.callOnProxyThread(
+                () -> loop.silenceConnections(routingTable.getOrCreateLink(direction), sourcePorts));
     }
 
     private void requireAttached(Direction direction) {

@@ -16,6 +16,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -148,6 +149,42 @@ class NftablesNetworkTest {
             awaitGone(table);
         } finally {
             process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void a_silenced_connection_delivers_nothing_and_a_new_one_from_its_port_works() throws Exception {
+        try (NftablesNetwork network = NftablesNetwork.open()) {
+            InetAddress from = InetAddress.getByName(network.attach("n1").host());
+            InetAddress to = InetAddress.getByName(network.attach("n2").host());
+            int port = network.attach("n2").port();
+            try (ServerSocket server = new ServerSocket(port, 5, to)) {
+                int sourcePort;
+                try (Socket dead = new Socket(to, port, from, 0);
+                        Socket accepted = server.accept()) {
+                    sourcePort = dead.getLocalPort();
+
+                    assertThat(network.silenceConnections(new Direction("n2", "n1"), any -> true))
+                            .isZero();
+                    assertThat(network.silenceConnections(new Direction("n1", "n2"), any -> true))
+                            .isEqualTo(1);
+
+                    for (Socket end : List.of(dead, accepted)) {
+                        end.getOutputStream().write(1);
+                        end.setSoTimeout(300);
+                        end.setSoLinger(true, 0);
+                    }
+                    for (Socket end : List.of(dead, accepted)) {
+                        assertThatThrownBy(() -> end.getInputStream().read())
+                                .isInstanceOf(SocketTimeoutException.class);
+                    }
+                }
+                try (Socket next = new Socket(to, port, from, sourcePort);
+                        Socket accepted = server.accept()) {
+                    next.getOutputStream().write(7);
+                    assertThat(accepted.getInputStream().read()).isEqualTo(7);
+                }
+            }
         }
     }
 

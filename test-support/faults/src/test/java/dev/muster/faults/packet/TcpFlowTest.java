@@ -171,4 +171,33 @@ class TcpFlowTest {
         assertThat(flows.resetAllBetween(PacketFixtures.address('a'), PacketFixtures.address('b')))
                 .hasSize(2 * TcpFlowTable.CAPACITY);
     }
+
+    @Test
+    void a_silenced_connection_delivers_nothing_and_gets_no_reset() {
+        PacketSwitch packets = openedConnection();
+
+        assertThat(packets.silence(A_TO_B, port -> port == 'a')).isEqualTo(1);
+
+        assertThat(packets.receive(0, "a", tcp('a', 'b', 101, 501, ACK, 5))).isEmpty();
+        assertThat(packets.receive(0, "b", tcp('b', 'a', 501, 101, RST, 0))).isEmpty();
+        assertThat(packets.stats(B_TO_A).dropped(PacketDropReason.SILENCED)).isEqualTo(1);
+    }
+
+    @Test
+    void silencing_spares_other_ports_and_connections_opened_in_the_other_direction() {
+        PacketSwitch packets = openedConnection();
+
+        assertThat(packets.silence(A_TO_B, port -> port != 'a')).isZero();
+        assertThat(packets.silence(B_TO_A, port -> true)).isZero();
+
+        assertThat(packets.receive(0, "a", tcp('a', 'b', 101, 501, ACK, 5))).hasSize(1);
+    }
+
+    @Test
+    void a_new_connection_between_the_same_ports_is_not_silenced() {
+        PacketSwitch packets = openedConnection();
+        packets.silence(A_TO_B, port -> true);
+
+        assertThat(packets.receive(0, "a", tcp('a', 'b', 20, 0, SYN, 0))).hasSize(1);
+    }
 }

@@ -274,6 +274,35 @@ class ProxyNetworkTest {
     }
 
     @Test
+    void a_silenced_connection_delivers_nothing_while_other_connections_work() throws IOException {
+        Connection dead = nodes.connect();
+        Connection other = nodes.connect();
+        TwoNodes.nanosOfOneByte(dead.n1(), dead.n2());
+
+        assertThat(nodes.network.silenceConnections(
+                        THERE, port -> port == dead.n1().getLocalPort()))
+                .isEqualTo(1);
+
+        dead.n2().getOutputStream().write(1);
+        assertThat(TwoNodes.receivesNothing(dead.n1())).isTrue();
+        dead.n1().getOutputStream().write(1);
+        dead.n1().close();
+        assertThat(TwoNodes.receivesNothing(dead.n2())).isTrue();
+        assertThat(TwoNodes.nanosOfOneByte(other.n1(), other.n2())).isPositive();
+    }
+
+    @Test
+    void a_proxy_that_is_down_resets_new_connections_until_it_is_back() throws IOException {
+        nodes.network.set(THERE, new LinkState(LinkState.Passage.PROXY_DOWN, LinkFaults.NONE));
+
+        assertThatThrownBy(() -> nodes.open().getInputStream().read()).isInstanceOf(SocketException.class);
+
+        nodes.network.set(THERE, LinkState.CLEAR);
+        Connection next = nodes.connect();
+        assertThat(TwoNodes.nanosOfOneByte(next.n1(), next.n2())).isPositive();
+    }
+
+    @Test
     void a_broken_end_resets_the_other() throws IOException {
         Connection connection = nodes.connect();
         connection.n2().setSoLinger(true, 0);

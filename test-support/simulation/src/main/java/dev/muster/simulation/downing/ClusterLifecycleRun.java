@@ -32,7 +32,13 @@ public final class ClusterLifecycleRun {
     private static final int MAX_CUTS = 3;
     private static final int MAX_FAILED_JOINERS = 4;
     private static final Set<FaultKind> FAULT_KINDS = EnumSet.complementOf(EnumSet.of(
-            FaultKind.BANDWIDTH, FaultKind.CORRUPTION, FaultKind.RESET, FaultKind.CLOCK, FaultKind.DISK_FULL));
+            FaultKind.BANDWIDTH,
+            FaultKind.CORRUPTION,
+            FaultKind.RESET,
+            FaultKind.CLOCK,
+            FaultKind.DISK_FULL,
+            FaultKind.DEAD_CONNECTION,
+            FaultKind.PROXY_RESTART));
 
     private static final Duration LEASE = Duration.ofSeconds(2);
     private static final Duration GUARD = Duration.ofMillis(200);

@@ -44,7 +44,13 @@ record DowningRunPlan(
         long chaosNanos) {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final Set<FaultKind> FAULT_KINDS = EnumSet.complementOf(EnumSet.of(
-            FaultKind.BANDWIDTH, FaultKind.CORRUPTION, FaultKind.RESET, FaultKind.CLOCK, FaultKind.DISK_FULL));
+            FaultKind.BANDWIDTH,
+            FaultKind.CORRUPTION,
+            FaultKind.RESET,
+            FaultKind.CLOCK,
+            FaultKind.DISK_FULL,
+            FaultKind.DEAD_CONNECTION,
+            FaultKind.PROXY_RESTART));
 
     static DowningRunPlan random(long seed, int nodes, int seconds) {
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 3);

@@ -60,6 +60,7 @@ final class MildFaults {
             case JITTER -> effect instanceof Effect.Jitter jitter && jitter.mostNanos() <= MAX_JITTER_NANOS;
             case CUT, PARTITION -> isSingleLinkCut(fault);
             case SLOW, BRIDGE, RING, PARTIAL, BANDWIDTH, CORRUPTION, REORDERING, RESET, CLOCK, DISK_FULL -> false;
+            case DEAD_CONNECTION, PROXY_RESTART -> false;
         };
     }
 
@@ -140,7 +141,7 @@ final class MildFaults {
                                 SwimCluster.MILLISECOND, truncateToMillis(random.nextLong(2_000_000, MAX_DELAY_NANOS))),
                         links);
             case JITTER -> new Effect.Jitter(truncateToMillis(random.nextLong(MAX_JITTER_NANOS)));
-            case CORRUPTION, REORDERING, RESET, CLOCK, DISK_FULL ->
+            case CORRUPTION, REORDERING, RESET, CLOCK, DISK_FULL, DEAD_CONNECTION, PROXY_RESTART ->
                 throw new AssertionError(kind + " is not used in random plans");
         };
         return new Fault(at, effect, kind == FaultKind.RESTART ? 0 : faultNanos);

@@ -31,7 +31,13 @@ final class MajorityLossRun {
     private static final Duration LEASE = Duration.ofSeconds(3);
     private static final Duration GUARD = Duration.ofMillis(300);
     private static final Set<FaultKind> FAULT_KINDS = EnumSet.complementOf(EnumSet.of(
-            FaultKind.BANDWIDTH, FaultKind.CORRUPTION, FaultKind.RESET, FaultKind.CLOCK, FaultKind.DISK_FULL));
+            FaultKind.BANDWIDTH,
+            FaultKind.CORRUPTION,
+            FaultKind.RESET,
+            FaultKind.CLOCK,
+            FaultKind.DISK_FULL,
+            FaultKind.DEAD_CONNECTION,
+            FaultKind.PROXY_RESTART));
 
     private final SplittableRandom random;
     private final DowningWorld world;
