@@ -12,8 +12,9 @@ package dev.muster.sharding;
  *     dropped after waiting too long, for example for an owner that supports them during a rolling release
  * @param expiredAsks asks from this node that timed out, or whose destination node was removed from the cluster
  * @param unsent requests and replies that were still queued for another node when it was removed, and replies that were
- *     dropped because that queue was full
- * @param lostOnTheWay requests and replies addressed to this node that were lost with a broken connection
+ *     dropped because that queue was full. The requests go to their entities' next owners
+ * @param lostOnTheWay requests and replies to this node that were lost with a broken connection, because their sender
+ *     runs an earlier version of Muster, which does not resend them
  * @param held the number of messages that this node is buffering now because the owner of their shard is unknown
  */
 public record DeliveryCounters(

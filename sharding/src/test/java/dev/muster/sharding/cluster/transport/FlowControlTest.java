@@ -166,6 +166,9 @@ class FlowControlTest {
         }
 
         private void step(boolean hasLoad, int nextThere, int nextBack) {
+            if (!back.isEmpty()) {
+                credit(back.remove(nextBack));
+            }
             for (int batch = hasLoad ? random.nextInt(4) : 0; batch > 0; batch--) {
                 send(1 + random.nextInt(20), 1 + random.nextInt(1_000));
             }
@@ -184,9 +187,6 @@ class FlowControlTest {
                 }
             }
             returns.pollCredit().ifPresent(this::giveBack);
-            if (!back.isEmpty()) {
-                credit(back.remove(nextBack));
-            }
         }
 
         private void send(int messages, int bytes) {
