@@ -470,7 +470,9 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     @Override
     public boolean hasLostLease() {
-        return firstLease.isDone() && !lease.isValid();
+        return firstLease.isDone()
+                && !lease.isValid()
+                && regions.values().stream().anyMatch(EntityRegion::isHosting);
     }
 
     @Override

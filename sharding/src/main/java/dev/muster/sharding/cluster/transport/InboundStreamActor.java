@@ -26,8 +26,8 @@ import org.slf4j.Logger;
  * <p>A tell is queued even if there is no room for it. The credit then {@linkplain PauseTracker pauses} further tells at
  * their sender.
  *
- * <p>After an outage or a pause, batches can arrive just before the node's lease returns, and their requests would be
- * refused. They therefore wait here for a short time. They get no credit meanwhile, so their senders hold the rest.
+ * <p>A node that has lost its lease would refuse every request, although after an outage or a pause the lease is about
+ * to return. Batches therefore wait here until it has. They get no credit meanwhile, so their senders hold the rest.
  */
 public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(InboundStreamActor.class);
@@ -45,15 +45,12 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
 
     private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofMillis(50);
-    /** Long enough for the control connections to return and for one renewal. It applies once per lost lease. */
-    private static final Duration MAX_WAIT_FOR_LEASE = Duration.ofSeconds(3);
 
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
+    /** Holds at most one window of each sender. */
     private final Deque<Arrival> awaitingLease = new ArrayDeque<>();
-    private boolean wasLeaseLost;
-    private long leaseDeadlineNanos;
 
     private record Arrival(StreamBatch batch, ActorRef creditTo) {}
 
@@ -106,32 +103,32 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(StreamBatch.class, batch -> {
-                    awaitingLease.add(new Arrival(batch, getSender()));
-                    receiveUnlessAwaitingLease();
-                })
-                .matchEquals(Tick.CHECK_LEASE, tick -> receiveUnlessAwaitingLease())
+                .match(StreamBatch.class, this::onArrival)
+                .matchEquals(Tick.CHECK_LEASE, tick -> receiveIfLeased())
                 .match(NodeRemoved.class, removed -> removeSender(removed.node()))
                 .matchEquals(Tick.SEND_CREDIT, tick -> senders.values().forEach(this::sendDelayedCredit))
                 .matchEquals(Tick.REVIEW_PAUSES, tick -> reviewPauses())
                 .build();
     }
 
-    private void receiveUnlessAwaitingLease() {
-        boolean isLeaseLost = binding.handler().hasLostLease();
-        if (isLeaseLost && !wasLeaseLost) {
-            leaseDeadlineNanos = System.nanoTime() + MAX_WAIT_FOR_LEASE.toNanos();
+    private void onArrival(StreamBatch batch) {
+        awaitingLease.add(new Arrival(batch, getSender()));
+        if (!receiveIfLeased() && batch.messageCount() == 0) {
+            awaitingLease.removeLast(); // Probes are repeated, and no window bounds them.
         }
-        wasLeaseLost = isLeaseLost;
-        // The check continues after the deadline, so that the next loss is recognized as a new one.
-        if (isLeaseLost && !getTimers().isTimerActive(Tick.CHECK_LEASE)) {
-            getTimers().startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_INTERVAL);
-        }
-        if (!isLeaseLost || System.nanoTime() - leaseDeadlineNanos >= 0) {
-            for (Arrival next = awaitingLease.poll(); next != null; next = awaitingLease.poll()) {
-                onBatch(next.batch(), next.creditTo());
+    }
+
+    private boolean receiveIfLeased() {
+        if (binding.handler().hasLostLease()) {
+            if (!awaitingLease.isEmpty() && !getTimers().isTimerActive(Tick.CHECK_LEASE)) {
+                getTimers().startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_INTERVAL);
             }
+            return false;
         }
+        for (Arrival next = awaitingLease.poll(); next != null; next = awaitingLease.poll()) {
+            onBatch(next.batch(), next.creditTo());
+        }
+        return true;
     }
 
     private void onBatch(StreamBatch batch, ActorRef creditTo) {

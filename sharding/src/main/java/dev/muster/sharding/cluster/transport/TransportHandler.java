@@ -51,7 +51,7 @@ public interface TransportHandler {
      */
     int maxMessageBytesOf(NodeId node);
 
-    /** Returns whether this node has had a lease, but has none now. */
+    /** Returns whether this node hosts entities and has had a lease, but has none now. */
     default boolean hasLostLease() {
         return false;
     }

@@ -31,7 +31,8 @@ final class CrdtClusterMember {
             pekko.stdout-loglevel = OFF
             pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
             pekko.remote.artery.bind.bind-timeout = 30 s
-            pekko.remote.artery.advanced.instruments = ["dev.muster.benchmarks.crdt.ReplicationTrafficMeter"]
+            pekko.remote.artery.advanced.instruments = [
+              "dev.muster.membership.connection.ConnectionStamps", "dev.muster.benchmarks.crdt.ReplicationTrafficMeter"]
             pekko.remote.artery.advanced.test-mode = on
             pekko.remote.artery.advanced.compression.actor-refs.advertisement-interval = 2 s
             pekko.remote.artery.advanced.compression.manifests.advertisement-interval = 2 s
