@@ -64,9 +64,9 @@ public final class NodeLease {
     }
 
     /**
-     * Returns a stage that completes when this node first obtains a lease, which is at about the time it becomes a
-     * member. If leases are not in use, the stage is already complete. A pending stage completes on
-     * {@code muster.swim.blocking-dispatcher}.
+     * Returns a stage that completes when this node first obtains a lease, which is at the end of a
+     * {@code Node}'s start, or at about the time a plain actor system becomes a member. If leases are not in use, the
+     * stage is already complete. A pending stage completes on {@code muster.swim.blocking-dispatcher}.
      */
     public CompletionStage<Void> granted() {
         return extension.whenFirstLeaseGranted();

@@ -21,6 +21,9 @@ import java.util.TreeSet;
  * one node is therefore at least {@link #possible} for every other node that is not down. The strategies rely on this
  * to ensure that any two quorums share a member.
  *
+ * <p>A member that has not finished starting is neither certain nor possible, whatever its status. It becomes certain
+ * only after it is possible for every other member.
+ *
  * @param voters the members, sorted by node
  */
 public record Census(List<Voter> voters) {
@@ -117,20 +120,20 @@ public record Census(List<Voter> voters) {
     }
 
     /**
-     * Returns the members that are {@link Phase#UP}. They count toward their own side's quorum regardless of changes
+     * Returns the voters that are {@link Phase#UP}. They count toward their own side's quorum regardless of changes
      * that this node has not seen yet.
      */
     public SortedSet<NodeId> certain() {
-        return membersIn(CERTAIN);
+        return membersIn(CERTAIN, Standing.VOTER);
     }
 
     /**
      * Returns the members that could count toward a quorum in another node's view, which are all members except exiting
-     * ones. A joining member may already be up in that view, and a downed member is an ordinary member to nodes that
-     * have not learned of the downing.
+     * and starting ones. A joining member may already be up in that view, and a downed member is an ordinary member to
+     * nodes that have not learned of the downing.
      */
     public SortedSet<NodeId> possible() {
-        return membersIn(POSSIBLE);
+        return membersIn(POSSIBLE, Standing.STARTED);
     }
 
     /**
@@ -141,17 +144,16 @@ public record Census(List<Voter> voters) {
     }
 
     /**
-     * Returns the members that are up or leaving. These are the members that count toward a quorum if this view is up
+     * Returns the voters that are up or leaving. These are the members that count toward a quorum if this view is up
      * to date.
      */
     public SortedSet<NodeId> settled() {
-        return membersIn(SETTLED);
+        return membersIn(SETTLED, Standing.VOTER);
     }
 
     /**
-     * Returns the members that have reached {@link Phase#UP} and are not exiting. They are the members that can be
-     * {@link #certain} for a node whose view is the same as this one or older. The set changes only after every member
-     * that is not down has seen the previous state.
+     * Returns the {@link #possible} members that have reached {@link Phase#UP}. They are the members that can be
+     * {@link #certain} for a node whose gossip is the same as this node's or older.
      */
     public SortedSet<NodeId> established() {
         SortedSet<NodeId> established = possible();
@@ -176,13 +178,18 @@ public record Census(List<Voter> voters) {
      * otherwise each of them could regard itself as the whole cluster.
      */
     public boolean isWhole(SortedSet<NodeId> side) {
-        return side.containsAll(certain().isEmpty() ? membersIn(EnumSet.allOf(Phase.class)) : possible());
+        return side.containsAll(
+                certain().isEmpty() ? membersIn(EnumSet.allOf(Phase.class), Standing.STARTED) : possible());
     }
 
     private SortedSet<NodeId> membersIn(Set<Phase> phases) {
+        return membersIn(phases, Standing.STARTING);
+    }
+
+    private SortedSet<NodeId> membersIn(Set<Phase> phases, Standing minStanding) {
         SortedSet<NodeId> nodes = new TreeSet<>();
         for (Voter voter : voters) {
-            if (phases.contains(voter.phase())) {
+            if (phases.contains(voter.phase()) && Standing.of(voter).compareTo(minStanding) >= 0) {
                 nodes.add(voter.node());
             }
         }

@@ -49,11 +49,18 @@ public record Judgement(Verdict verdict, SortedSet<NodeId> victims, SortedSet<No
         }
         brokenLinks.removeIf(link -> unreachable.contains(link.accuser()) || unreachable.contains(link.accused()));
         Split split = new Split(census, unreachable);
-        Verdict verdict = unreachable.isEmpty() ? Verdict.KEEP_ALL : strategy.decide(split);
+        Verdict verdict = unreachable.isEmpty() ? Verdict.KEEP_ALL : decide(split, strategy);
         return verdict == Verdict.DOWN_REACHABLE || verdict == Verdict.DOWN_ALL
                 ? new Judgement(verdict, NO_MEMBERS, NO_MEMBERS)
                 : includeBrokenLinks(
                         split, verdict, new BrokenLinkResolver(picture, brokenLinks).selectMembersToDown());
+    }
+
+    /** Members that are still starting are not a side, so there is nothing for a strategy to choose between. */
+    private static Verdict decide(Split split, Strategy strategy) {
+        return split.unreachable().stream().allMatch(node -> Standing.STARTING.includes(split.census(), node))
+                ? Verdict.DOWN_UNREACHABLE
+                : strategy.decide(split);
     }
 
     private static Judgement includeBrokenLinks(Split split, Verdict verdict, SortedSet<NodeId> cover) {

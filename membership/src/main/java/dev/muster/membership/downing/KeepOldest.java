@@ -61,14 +61,14 @@ public record KeepOldest(IfAlone ifAlone, String role) implements Strategy {
 
     /**
      * Returns whether {@code side} contains every member that some node could regard as the oldest. If the oldest
-     * member is leaving or down, another node may already regard the next one as the oldest.
+     * member is leaving, down or not a voter yet, another node may regard the next one as the oldest.
      */
     private static boolean hasOldest(Census counted, SortedSet<NodeId> side) {
         for (Voter voter : sortByAge(counted, counted.established())) {
             if (!side.contains(voter.node())) {
                 return false;
             }
-            if (voter.phase() == Phase.UP) {
+            if (voter.phase() == Phase.UP && Standing.of(voter) == Standing.VOTER) {
                 return true;
             }
         }

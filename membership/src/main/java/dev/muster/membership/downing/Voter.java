@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * @param phase the member's status
  * @param age the member's position in the order in which members became up, which Pekko calls the up number. The oldest
  *     member has the lowest value, and a member that has never been up has {@link #NOT_YET}
- * @param roles the member's cluster roles
+ * @param roles the member's cluster roles, and {@code muster:starting} or {@code muster:started} until it is a voter
  */
 public record Voter(NodeId node, Phase phase, int age, SortedSet<String> roles) {
     /** The {@link #age} of a member that has never been up. It sorts after every other age. */

@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
@@ -334,13 +335,13 @@ final class ClusterRecordUpdater {
         }
     }
 
-    /** A node that is not up yet only reads, because its view may still lack the members that the record lists. */
+    /** A node that is not a voter yet only reads, because its view may still lack the members that the record lists. */
     private void challengeOtherCluster(long nowNanos, Census census, List<DowningOutput> outputs) {
         if (isRetryDue(nowNanos)) {
             markRequestSent(nowNanos);
             outputs.add(challenge
                     .nextWrite(nowNanos)
-                    .filter(next -> census.hasBeenUp(self))
+                    .filter(next -> Standing.isVoter(census, self))
                     .<DowningOutput>map(DowningOutput.WriteRecord::new)
                     .orElseGet(DowningOutput.ReadRecord::new));
         }
@@ -379,7 +380,10 @@ final class ClusterRecordUpdater {
      * extra lease period lets that event arrive, which keeps the member from being recorded as removed.
      */
     private long writeDelayNanos(Census census) {
-        int turn = census.settled().headSet(self).size();
+        SortedSet<NodeId> writers = recordedVoters.record().voters();
+        int turn = (writers.isEmpty() ? census.settled() : Split.among(census.settled(), writers))
+                .headSet(self)
+                .size();
         return turn * intervalNanos + (recordedVoters.hasUnseenVoter(census) ? leaseNanos : 0);
     }
 

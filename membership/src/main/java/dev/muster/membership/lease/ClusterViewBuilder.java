@@ -6,6 +6,7 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.MembershipView;
@@ -117,11 +118,12 @@ final class ClusterViewBuilder {
     }
 
     private static Voter toVoter(Member member) {
-        return new Voter(
+        Voter voter = new Voter(
                 MembershipView.toNodeId(member.uniqueAddress()),
                 toPhase(member.status()),
                 member.upNumber(),
                 MembershipView.applicationRoles(member.getRoles()));
+        return member.hasRole(Standing.STARTING_ROLE) ? Standing.STARTING.applyTo(voter) : voter;
     }
 
     private static Phase toPhase(MemberStatus status) {

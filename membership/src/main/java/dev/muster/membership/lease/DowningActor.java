@@ -80,6 +80,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         EXTERNAL_LEASE_DENIED
     }
 
+    /** The node has finished starting, and may become a voter. */
+    record StartFinished() implements Command {}
+
     private enum Timer implements Command {
         TICK,
         ACQUIRE,
@@ -165,6 +168,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .onMessage(
                         ConnectionClosed.class,
                         closed -> perform(downing.onConnectionClosed(nowNanos(), closed.node())))
+                .onMessage(StartFinished.class, finished -> perform(downing.onStartFinished(nowNanos())))
                 .onMessage(RecordStoreAttached.class, this::onRecordStoreAttached)
                 .onMessage(StoreReplied.class, reply -> {
                     if (reply.isOtherClusterActive()) {

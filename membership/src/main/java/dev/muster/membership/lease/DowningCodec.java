@@ -2,6 +2,7 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.wire.ClusterFrames;
@@ -28,6 +29,9 @@ public final class DowningCodec {
     private static final List<Claim.Kind> CLAIM_KINDS =
             List.of(Claim.Kind.UNREACHABLE, Claim.Kind.DEAD, Claim.Kind.EXIT_REPORTED, Claim.Kind.FENCED);
 
+    /** The standings in the order of their wire codes, which start at 1. */
+    private static final List<Standing> STANDINGS = List.of(Standing.STARTING, Standing.STARTED, Standing.VOTER);
+
     private final ClusterFrames frames;
 
     /**
@@ -51,7 +55,7 @@ public final class DowningCodec {
             renewal.claims()
                     .forEach(
                             claim -> frame.writeNode(claim.node()).writeVarint(CLAIM_KINDS.indexOf(claim.kind()) + 1L));
-            frame.writeVarint(renewal.recordRevision());
+            frame.writeVarint(renewal.recordRevision()).writeVarint(STANDINGS.indexOf(renewal.standing()) + 1L);
         } else if (packet.message() instanceof LeaseMessage.Vote vote) {
             frame.writeVarint(VOTE)
                     .writeVarint(vote.number())
@@ -64,7 +68,7 @@ public final class DowningCodec {
             frame.writeVarint(vote.outlived().size());
             vote.outlived().forEach(frame::writeNode);
             if (vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
-                frame.writeVarint(vote.confirmedNanos());
+                frame.writeVarint(vote.confirmedNanos()).writeVarint(STANDINGS.indexOf(vote.standing()) + 1L);
             }
         } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
             ClusterRecord record = update.record();
@@ -111,7 +115,12 @@ public final class DowningCodec {
                 LeaseMessage.MAX_NODES,
                 MIN_ENTRY_BYTES,
                 entry -> new Claim(entry.readNode(), entry.readOneOf(CLAIM_KINDS)));
-        return new LeaseMessage.Renew(number, claims, readRecordRevision(frame));
+        return new LeaseMessage.Renew(number, claims, readRecordRevision(frame), readStanding(frame));
+    }
+
+    /** Reads the optional standing. A release that does not send it makes every member a voter. */
+    private static Standing readStanding(FrameReader frame) {
+        return frame.remaining() == 0 ? Standing.VOTER : frame.readOneOf(STANDINGS);
     }
 
     /** Reads the optional revision, which releases without record support do not send. */
@@ -140,6 +149,7 @@ public final class DowningCodec {
         long confirmedNanos = frame.remaining() == 0
                 ? LeaseMessage.CHALLENGES_UNSUPPORTED
                 : frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS);
-        return new LeaseMessage.Vote(number, grant, remainingLeases, recordRevision, outlived, confirmedNanos);
+        return new LeaseMessage.Vote(
+                number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, readStanding(frame));
     }
 }

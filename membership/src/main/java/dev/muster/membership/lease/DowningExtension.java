@@ -7,6 +7,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionHistory;
 import dev.muster.membership.downing.ShardRegions;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;
@@ -142,6 +143,17 @@ public final class DowningExtension implements Extension {
         ActorRef current = actor;
         if (current != null) {
             current.tell(new DowningActor.ProcessExited(node), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Lets a node with {@link Standing#STARTING_ROLE} become a voter and obtain a lease. Call this after the node has
+     * joined. Has no effect if Muster is not the downing provider.
+     */
+    public void reportStartFinished() {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(new DowningActor.StartFinished(), ActorRef.noSender());
         }
     }
 

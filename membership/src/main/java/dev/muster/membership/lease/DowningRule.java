@@ -22,6 +22,10 @@ public enum DowningRule {
     DOWN_STILL_COUNTS,
     /** A member that died before it became up does not count against a quorum. */
     FAILED_JOINERS_DO_NOT_COUNT,
+    /** A member counts in quorums only once it has finished starting. */
+    ONLY_STARTED_NODES_VOTE,
+    /** A member that has finished starting counts for its own side only once all others count it against theirs. */
+    ALL_MEMBERS_ADMIT_A_VOTER,
     /** A member that has become up counts toward a quorum only once it is in the cluster record. */
     RECORDED_VOTERS,
     /** Half of the voters continue on their own only after they have evicted the other half from the cluster record. */

@@ -7,6 +7,7 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Verdict;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
@@ -49,6 +50,8 @@ import java.util.TreeSet;
  * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties and lets the survivors of a
  * dead majority continue. {@link RecordConfirmation} tracks for how long no other cluster can have replaced this one.
  *
+ * <p>{@link Standings} keeps members out of all quorums until they have finished starting.
+ *
  * <p>Only proof that a process has exited, kept by {@link DeadMemberTracker}, skips the wait for its lease. Facts about
  * its address are mere {@link ExitHints}.
  *
@@ -63,6 +66,7 @@ public final class DowningStateMachine {
     private final NodeId self;
     private final DowningSettings settings;
     private final Set<DowningRule> disabledRules;
+    private final Standings standings;
     private final LeaseHolder holder;
     private final RenewalScheduler renewals;
     private final DeadMemberTracker deadMembers;
@@ -78,6 +82,7 @@ public final class DowningStateMachine {
     private final DowningDecisions decisions;
 
     private Picture picture = Picture.EMPTY;
+    private Standing announcedStanding = Standing.STARTING;
     private Judgement judgement;
     private SortedSet<NodeId> suspected = Collections.emptySortedSet();
     private SortedSet<NodeId> overdue = Collections.emptySortedSet();
@@ -95,7 +100,13 @@ public final class DowningStateMachine {
      * Creates a state machine with the given rules disabled. This plants bugs on purpose and is for simulations only.
      */
     public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos, Set<DowningRule> disabledRules) {
+        this(self, settings, nowNanos, disabledRules, new Standings(self, settings.strategy(), disabledRules));
+    }
+
+    private DowningStateMachine(
+            NodeId self, DowningSettings settings, long nowNanos, Set<DowningRule> disabledRules, Standings standings) {
         this.self = self;
+        this.standings = standings;
         this.settings = settings;
         this.disabledRules = EnumSet.noneOf(DowningRule.class);
         this.disabledRules.addAll(disabledRules);
@@ -141,16 +152,32 @@ public final class DowningStateMachine {
 
     /** Updates this node's view of the cluster. Call this for every change, in order. */
     public List<DowningOutput> onViewChanged(long nowNanos, Picture next) {
+        standings.onViewChanged(next);
+        return advance(nowNanos, updatePicture(nowNanos));
+    }
+
+    /** Lets this node become a voter, and so obtain a lease. Only a node with {@link Standing#STARTING_ROLE} waits. */
+    public List<DowningOutput> onStartFinished(long nowNanos) {
+        standings.onStartFinished();
+        return advance(nowNanos, updatePicture(nowNanos));
+    }
+
+    private List<DowningOutput> updatePicture(long nowNanos) {
         List<DowningOutput> outputs = new ArrayList<>();
         Picture previous = picture;
+        Picture next = standings.picture();
         picture = next;
+        // A starting member may die before its first message shows what its release supports.
+        Standing.STARTING
+                .among(next.census(), next.census().present())
+                .forEach(node -> recordUpdater.noteRecordSupport(node, 0));
         recordedVoters.onViewChanged(next.census());
         judgement = Judgement.of(next, recordUpdater.effectiveStrategy(picture.census()));
         suspected = next.doubted();
         holder.onViewChanged(nowNanos, next.census());
         exitHints.onViewChanged(nowNanos, next);
         grantor.onViewChanged(nowNanos, previous, next);
-        if (!previous.census().present().equals(next.census().present())) {
+        if (!previous.census().present().equals(next.census().present()) || standings.own() != announcedStanding) {
             renewals.requestImmediateRenewal();
         }
         for (Voter voter : previous.census().voters()) {
@@ -160,7 +187,7 @@ public final class DowningStateMachine {
         }
         pruneRemovedMembers();
         holder.updateLease(nowNanos);
-        return advance(nowNanos, outputs);
+        return outputs;
     }
 
     /**
@@ -233,11 +260,18 @@ public final class DowningStateMachine {
     public List<DowningOutput> receive(long nowNanos, NodeId from, LeaseMessage message) {
         List<DowningOutput> outputs = new ArrayList<>();
         if (picture.census().isIn(from)) {
+            // A vote with a higher number answers another node at this address.
+            boolean isMisdirected = message instanceof LeaseMessage.Vote && message.number() > renewalNumber;
+            if (!isMisdirected && standings.onMessage(from, message)) {
+                outputs.addAll(updatePicture(nowNanos));
+            }
             if (message instanceof LeaseMessage.Renew renewal) {
                 grantor.onRenewal(nowNanos, from, renewal, decisions.inheritedVictims(), outputs);
                 recordUpdater.onRenewal(from, renewal.recordRevision(), outputs);
             } else if (message instanceof LeaseMessage.Vote vote) {
-                onVote(nowNanos, from, vote);
+                if (!isMisdirected) {
+                    onVote(nowNanos, from, vote);
+                }
             } else if (message instanceof LeaseMessage.RecordUpdate update) {
                 recordUpdater.noteRecordSupport(from, update.number());
                 applyRecord(nowNanos, update.record(), outputs);
@@ -288,7 +322,7 @@ public final class DowningStateMachine {
         if (!candidates.isFirstResponder(picture.census())) {
             return Collections.emptySortedSet();
         }
-        SortedSet<NodeId> targets = picture.census().possible();
+        SortedSet<NodeId> targets = RecordedVoters.notExiting(picture.census());
         targets.remove(self);
         return targets;
     }
@@ -363,7 +397,7 @@ public final class DowningStateMachine {
      * that other members do not discard its renewals as stale.
      */
     public DowningStateMachine createReplacement(long nowNanos) {
-        DowningStateMachine next = new DowningStateMachine(self, settings, nowNanos, disabledRules);
+        DowningStateMachine next = new DowningStateMachine(self, settings, nowNanos, disabledRules, standings);
         next.renewalNumber = renewalNumber;
         return next;
     }
@@ -374,7 +408,9 @@ public final class DowningStateMachine {
         List<Claim> claims = new ArrayList<>();
         kinds.forEach((node, kind) -> claims.add(new Claim(node, kind)));
         LeaseMessage.Renew renewal = new LeaseMessage.Renew(
-                renewalNumber, claims, recordedVoters.record().revision());
+                renewalNumber, claims, recordedVoters.record().revision(), standings.own());
+        announcedStanding = standings.own();
+        standings.onRenewalSent(renewalNumber);
         grantor.setOwnClaims(renewal, kinds);
         SortedSet<NodeId> living = picture.census().present();
         living.removeIf(node -> !node.equals(self) && deadMembers.isDead(node));
@@ -386,10 +422,6 @@ public final class DowningStateMachine {
     }
 
     private void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {
-        if (vote.number() > renewalNumber) {
-            return; // It answers another node at this address.
-        }
-
         renewals.onVote(from);
         recordUpdater.onVote(from, vote);
         claimTracker.onVote(nowNanos, from, vote);

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ final class LeaseGrantor {
     private final SortedSet<NodeId> activeClaimants = new TreeSet<>();
 
     private long votersChangedNanos;
+    private Standing ownStanding = Standing.VOTER;
 
     /** A node's latest renewal, and those of its claims that this node has accepted. */
     private record AcceptedClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {}
@@ -63,9 +65,10 @@ final class LeaseGrantor {
 
     /** Notes whether the set of voters has changed, and which exiting members have become unreachable. */
     void onViewChanged(long nowNanos, Picture last, Picture next) {
-        if (!last.census().established().equals(next.census().established())) {
+        if (!Standing.haveSameVoters(last.census(), next.census())) {
             votersChangedNanos = nowNanos;
         }
+        ownStanding = next.census().find(self).map(Standing::of).orElse(Standing.STARTING);
         for (NodeId node : next.accused()) {
             if (isExiting(next.census(), node)) {
                 unreachableExiting.add(node);
@@ -177,7 +180,8 @@ final class LeaseGrantor {
                         remainingLeases,
                         recordedVoters.record().revision(),
                         outlived,
-                        confirmation.ownRemainingNanos(nowNanos))));
+                        confirmation.ownRemainingNanos(nowNanos),
+                        ownStanding)));
     }
 
     /**

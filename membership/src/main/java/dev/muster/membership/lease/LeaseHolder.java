@@ -5,6 +5,7 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -451,10 +452,10 @@ final class LeaseHolder {
 
         /**
          * Adopts the new membership, and keeps the old one as part of the joint quorum if the set of voters has
-         * changed.
+         * changed. A starting node keeps none, because it needs the grants of all members to become a voter.
          */
         void onViewChanged(Census next) {
-            if (census.isIn(self) && !census.established().equals(next.established())) {
+            if (census.isIn(self) && Standing.VOTER.includes(census, self) && !Standing.haveSameVoters(census, next)) {
                 pastMemberships.add(census);
             }
             census = next;
@@ -486,14 +487,14 @@ final class LeaseHolder {
         }
 
         /**
-         * Stops counting a dead member if it never became up, and returns whether that is a change. Otherwise, members
-         * that join and crash immediately could cost the cluster its quorum. Call this only while this node holds a
-         * lease and the living members are not a quorum.
+         * Stops counting a dead member if it never became a voter, and returns whether that is a change. Otherwise,
+         * members that join and crash immediately could cost the cluster its quorum. Call this only while this node
+         * holds a lease and the living members are not a quorum.
          */
         boolean excludeIfFailedJoiner(NodeId node) {
             // Planted bug (simulation only): with the rule disabled, failed joiners keep counting against the
             // survivors.
-            return !census.hasBeenUp(node)
+            return !Standing.isVoter(census, node)
                     && !disabledRules.contains(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)
                     && failedJoiners.add(node);
         }
@@ -531,7 +532,9 @@ final class LeaseHolder {
             Census counted =
                     disabledRules.contains(DowningRule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
             // Planted bug (simulation only): with ONE_HALF_WINS disabled, both halves of a tie are quorums.
-            return (strategy.holds(counted, side) && recordedVoters.isQuorum(census, side, deadJoiners))
+            return (strategy.holds(counted, side)
+                            && recordedVoters.isQuorum(census, side, deadJoiners)
+                            && recordedVoters.keepsAllocations(census, side))
                     || (disabledRules.contains(DowningRule.ONE_HALF_WINS)
                             && 2 * side.size() == census.present().size());
         }
@@ -541,11 +544,12 @@ final class LeaseHolder {
         }
 
         /**
-         * Returns whether this node has seen itself become up and is in the cluster record, if there is one. Pekko does
-         * not wait for a joining node to see membership changes, so until then its view may be far out of date.
+         * Returns whether this node has seen itself become a voter and is in the cluster record, if there is one.
+         * Pekko does not wait for a joining node to see membership changes, so until then its view may be far out of
+         * date.
          */
         boolean isSelfVoter() {
-            return census.hasBeenUp(self) && recordedVoters.isEligible(self);
+            return Standing.isVoter(census, self) && recordedVoters.isEligible(self);
         }
 
         /**

@@ -2,6 +2,7 @@ package dev.muster.membership.lease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.RecordChallenge;
 import java.util.List;
 
@@ -31,8 +32,14 @@ public sealed interface LeaseMessage {
      *
      * @param recordRevision the revision of the sender's newest cluster record, 0 if it has none, or
      *     {@link #RECORD_UNSUPPORTED}
+     * @param standing the sender's own standing
      */
-    record Renew(long number, List<Claim> claims, long recordRevision) implements LeaseMessage {
+    record Renew(long number, List<Claim> claims, long recordRevision, Standing standing) implements LeaseMessage {
+        /** Creates a renewal from a voter. */
+        public Renew(long number, List<Claim> claims, long recordRevision) {
+            this(number, claims, recordRevision, Standing.VOTER);
+        }
+
         /** Creates a renewal from a node that has no cluster record. */
         Renew(long number, List<Claim> claims) {
             this(number, claims, 0);
@@ -58,6 +65,7 @@ public sealed interface LeaseMessage {
      *     claims and the lease is granted, and always empty from a release in which a minority cannot continue
      * @param confirmedNanos the time left of the voter's own {@link RecordConfirmation}, or
      *     {@link #CHALLENGES_UNSUPPORTED}
+     * @param standing the sender's own standing
      */
     record Vote(
             long number,
@@ -65,8 +73,20 @@ public sealed interface LeaseMessage {
             List<RemainingLease> remainingLeases,
             long recordRevision,
             List<NodeId> outlived,
-            long confirmedNanos)
+            long confirmedNanos,
+            Standing standing)
             implements LeaseMessage {
+        /** Creates a vote from a node that has finished starting. */
+        public Vote(
+                long number,
+                Grant grant,
+                List<RemainingLease> remainingLeases,
+                long recordRevision,
+                List<NodeId> outlived,
+                long confirmedNanos) {
+            this(number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, Standing.VOTER);
+        }
+
         /** Creates a vote from a node that does not answer challenges. */
         Vote(
                 long number,

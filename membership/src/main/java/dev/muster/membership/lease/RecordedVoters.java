@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Split;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -116,6 +117,7 @@ final class RecordedVoters {
         if (!hasRecord()) {
             potentialVoters.clear();
         }
+        potentialVoters.removeIf(node -> Standing.STARTING.includes(census, node));
         potentialVoters.addAll(census.possible());
         potentialVoters.removeAll(formerMembers);
     }
@@ -180,12 +182,12 @@ final class RecordedVoters {
         boolean mayWrite = record.voters().isEmpty()
                 ? hasRecord() || hasLease
                 : record.voters().contains(self);
-        if (!mayWrite || !census.hasBeenUp(self)) {
+        if (!mayWrite || !Standing.isVoter(census, self)) {
             return Optional.empty();
         }
         SortedSet<NodeId> voters = census.settled();
-        // Keep recorded voters that are joining or down here, because other nodes may have a newer view.
-        voters.addAll(Split.among(record.voters(), census.possible()));
+        // Keep recorded voters that are joining, starting or down here, because other nodes may have a newer view.
+        voters.addAll(Split.among(record.voters(), notExiting(census)));
         voters.removeAll(formerMembers);
         List<NodeId> nextFormerMembers = new ArrayList<>(record.out());
         SortedSet<NodeId> known = new TreeSet<>(potentialVoters);
@@ -210,10 +212,10 @@ final class RecordedVoters {
      */
     Optional<ClusterRecord> computeEvictionRecord(
             SortedSet<NodeId> evicted, SortedSet<NodeId> agreeingVoters, Census census) {
-        SortedSet<NodeId> members = Split.among(record.voters(), census.possible());
+        SortedSet<NodeId> members = Split.among(record.voters(), notExiting(census));
         SortedSet<NodeId> survivors = Split.without(Split.without(members, evicted), census.down());
         if (!survivors.contains(self)
-                || !census.hasBeenUp(self)
+                || !Standing.isVoter(census, self)
                 || !agreeingVoters.containsAll(survivors)
                 || 2 * survivors.size() < members.size()
                 || !includesAllocationReplica(survivors, census)) {
@@ -230,10 +232,10 @@ final class RecordedVoters {
      */
     Optional<ClusterRecord> computeSurvivorRecord(
             SortedSet<NodeId> dead, Predicate<NodeId> hasOutlived, Census census) {
-        SortedSet<NodeId> survivors = Split.without(Split.among(record.voters(), census.possible()), dead);
+        SortedSet<NodeId> survivors = Split.without(Split.among(record.voters(), notExiting(census)), dead);
         // Planted bug (simulation only): with the rule disabled, a minority never continues.
         if (!survivors.contains(self)
-                || !census.hasBeenUp(self)
+                || !Standing.isVoter(census, self)
                 || formerMembers.containsAll(dead)
                 || disabledRules.contains(DowningRule.SURVIVORS_CONTINUE)) {
             return Optional.empty();
@@ -248,12 +250,35 @@ final class RecordedVoters {
     }
 
     /**
+     * Returns whether {@code side} may ignore the starting members outside it. Pekko counts them as replicas of the
+     * shard allocations, and beyond twice the extra replicas, a write can have missed a majority of the voters.
+     */
+    boolean keepsAllocations(Census census, SortedSet<NodeId> side) {
+        SortedSet<NodeId> ignored = Split.without(Split.without(notExiting(census), census.possible()), side);
+        if (ignored.size() <= 2 * EXTRA_ALLOCATION_REPLICAS) {
+            return true;
+        }
+        SortedSet<NodeId> replicas = Split.among(notExiting(census), side);
+        replicas.removeIf(node -> !census.hasBeenUp(node));
+        return includesAllocationReplica(replicas, census);
+    }
+
+    /** Returns the {@linkplain Census#possible possible} members and those that are starting. */
+    static SortedSet<NodeId> notExiting(Census census) {
+        SortedSet<NodeId> members = new TreeSet<>();
+        census.voters().stream()
+                .filter(voter -> voter.phase() != Phase.EXITING)
+                .forEach(voter -> members.add(voter.node()));
+        return members;
+    }
+
+    /**
      * Returns whether every write of a shard coordinator has reached one of {@code survivors}. Otherwise, the next
      * coordinator could allocate a shard that a survivor is already hosting. Even half of the voters can be too few, if
      * they remain of an earlier eviction.
      */
     private boolean includesAllocationReplica(SortedSet<NodeId> survivors, Census census) {
-        int members = census.possible().size();
+        int members = notExiting(census).size();
         int replicas = members / 2 + 1 + EXTRA_ALLOCATION_REPLICAS;
         // Planted bug (simulation only): with the rule disabled, any number of survivors is enough.
         return survivors.size() + replicas > members || disabledRules.contains(DowningRule.ALLOCATIONS_SURVIVE);

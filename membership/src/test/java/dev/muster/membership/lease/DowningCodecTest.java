@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.lease.DowningCodec.Packet;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
@@ -113,6 +114,8 @@ class DowningCodecTest {
         return List.of(
                 new LeaseMessage.Renew(1, List.of()),
                 new LeaseMessage.Renew(Long.MAX_VALUE, claims),
+                new LeaseMessage.Renew(2, List.of(), 4, Standing.STARTED),
+                new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING),
                 new LeaseMessage.Vote(1, LeaseMessage.Grant.DENIED, List.of()),
                 new LeaseMessage.Vote(3, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(OTHER, FROM)),
                 new LeaseMessage.Vote(
