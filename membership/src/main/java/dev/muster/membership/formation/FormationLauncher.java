@@ -130,6 +130,11 @@ public final class FormationLauncher {
         return downing.usesClusterRecord() ? downing.lease().plus(downing.guard()) : null;
     }
 
+    /** Completes the join of a node that waits for its start before it votes. Calling this again has no effect. */
+    public static void reportStartFinished(ExtendedActorSystem system) {
+        DowningExtension.get(system).reportStartFinished();
+    }
+
     /** Returns whether this node's downing settings make it maintain the cluster record, if it has a store. */
     public static boolean usesClusterRecord(ExtendedActorSystem system) {
         return maxLeaseDuration(system) != null;

@@ -24,6 +24,7 @@ public final class JournalDurableLog implements DurableLog {
     private final ActorSystem system;
     private final String persistenceId;
     private final NodeLease lease;
+    private final CompletableFuture<Void> leaseNeeded = new CompletableFuture<>();
 
     @GuardedBy("this")
     private @Nullable Writer writer;
@@ -43,10 +44,16 @@ public final class JournalDurableLog implements DurableLog {
         return "muster:durable-keys:" + clusterName;
     }
 
+    /** Returns a stage that completes when this node first becomes the log's writer, for which it needs a lease. */
+    public CompletionStage<Void> whenLeaseNeeded() {
+        return leaseNeeded;
+    }
+
     /** Starts a new session on every call, because the journal fence is acquired only by a recovery. */
     @Override
     public CompletionStage<List<byte[]>> open() {
         replaceWriter(null);
+        leaseNeeded.complete(null);
         return lease.granted().thenCompose(granted -> {
             if (!lease.isValid()) {
                 throw new IllegalStateException("this node has no lease, because too few members can reach it");

@@ -115,6 +115,7 @@ public final class NodeStartup {
     private final LostWritesGuard lostWrites;
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
+    private final JournalDurableLog durableLog;
     private final NodeComponents components;
     /** Completes when the node has joined, and has the durable keys and the replicated data of the other members. */
     private final CompletableFuture<Void> mayHost = new CompletableFuture<>();
@@ -264,7 +265,8 @@ public final class NodeStartup {
         // members while the node leaves.
         Membership membership = Membership.start(system);
         CompletionStage<Void> unused = store.summarize().thenAccept(journal -> logStart(plan, membership, journal));
-        Crdts crdts = startReplication(plan, system, membership, lease, joiner);
+        this.durableLog = new JournalDurableLog(system, lease, settings.clusterName());
+        Crdts crdts = startReplication(plan, system, membership, durableLog, joiner);
         NodeData.of(system).set(crdts);
         HostingGate.of(system).closeUntil(mayHost);
 
@@ -322,7 +324,11 @@ public final class NodeStartup {
     }
 
     private static Crdts startReplication(
-            StartupPlan plan, ActorSystem<?> system, Membership membership, NodeLease lease, ClusterJoiner joiner) {
+            StartupPlan plan,
+            ActorSystem<?> system,
+            Membership membership,
+            JournalDurableLog durableLog,
+            ClusterJoiner joiner) {
         CrdtSettings crdtSettings = switch (plan.settings().profile()) {
             case LOCAL -> CrdtSettings.local();
             case LAN -> CrdtSettings.lan();
@@ -338,7 +344,7 @@ public final class NodeStartup {
                 joiner::clusterId);
         HandOverSetup.of(system).setPlaces(places);
         return plan.hasDurableKeys()
-                ? Crdts.start(system, membership, crdtSettings, new JournalDurableLog(system, lease, clusterName))
+                ? Crdts.start(system, membership, crdtSettings, durableLog)
                 : Crdts.start(system, membership, crdtSettings);
     }
 
@@ -452,14 +458,19 @@ public final class NodeStartup {
         if (!plan.types().onlyCalls()) {
             releaseManager.startWatchingMembers((ExtendedActorSystem) system.classicSystem(), keepRollback);
         }
+        // The transfer comes first, because it may take longer than the durable keys are given.
+        awaitReplicatedData(received);
+        // Only a voter gets a lease, and every member's durable keys wait for the lease of the log's writer.
+        Runnable becomeVoter =
+                () -> FormationLauncher.reportStartFinished((ExtendedActorSystem) system.classicSystem());
+        durableLog.whenLeaseNeeded().thenRun(becomeVoter);
+        awaitDurableKeys();
+        becomeVoter.run();
         awaitLease();
         if (mustSettle && !awaitContract(releaseManager.settleContract(otherMembers::isSoleRelease))) {
             throw new StartFailure("this release cannot serve beside the previous one, and could not confirm that it is"
                     + " the only release in the cluster; stop the members of other releases, and start it again");
         }
-        // The transfer comes first, because it may take longer than the durable keys are given.
-        awaitReplicatedData(received);
-        awaitDurableKeys();
         if (CoordinatedShutdown.get(system).getShutdownReason().isPresent()
                 || lostWrites.reason().isPresent()) {
             throw new StartFailure(STOPPED_DURING_STARTUP);
@@ -508,8 +519,8 @@ public final class NodeStartup {
     }
 
     /**
-     * Waits for the node lease, without which entities reject requests. A node that is up gets it within milliseconds,
-     * unless too few members can reach it.
+     * Waits for the node lease, without which entities reject requests. A node that has started gets it within
+     * milliseconds, unless a member is unreachable.
      */
     private void awaitLease() {
         try {

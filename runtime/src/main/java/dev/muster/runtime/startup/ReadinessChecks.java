@@ -32,7 +32,10 @@ final class ReadinessChecks {
                 "lease",
                 () -> node.lease().isValid()
                         ? Optional.empty()
-                        : Optional.of("this node has no lease, because too few members can reach it in time"));
+                        : Optional.of(
+                                caughtUp.isDone()
+                                        ? "this node has no lease, because too few members can reach it in time"
+                                        : "this node has no lease, because it is still starting"));
         readiness.require(
                 "entities",
                 () -> node.sharding().isReady()

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.formation.MembershipConfigValidator;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.cassandra.DriverSettings;
@@ -155,13 +156,13 @@ public record StartupPlan(
     }
 
     /**
-     * Returns a plan whose node advertises the roles of its features.
+     * Returns a plan whose node advertises the roles of its features, and that it votes only once it has started.
      *
      * @throws StartFailure if the declarations of one are invalid
      */
     StartupPlan withFeatures(List<NodeFeature> features) {
         try {
-            List<String> roles = new ArrayList<>();
+            List<String> roles = new ArrayList<>(List.of(Standing.STARTING_ROLE));
             features.forEach(feature -> roles.addAll(feature.configure(config, types.hosted(), protocol)));
             return new StartupPlan(settings, NodeConfig.withRoles(config, roles), types, protocol, store, checkedStore);
         } catch (IllegalArgumentException e) {
