@@ -4,7 +4,8 @@
  * stale copy of the record, or lose the store. A founder of a second cluster may appear at any time.
  *
  * Time is modeled by order: a wait can end as soon as everything that it outlasts has expired. A round of messages is
- * one step, and a claim is never withdrawn. Sets of nodes are bit masks.
+ * one step, and a claim is never withdrawn. A node joins here when every voter counts it, which is the subject of
+ * voters.pml. Until then it has no lease and is in no quorum. Sets of nodes are bit masks.
  *
  * Each macro below puts back a shortcut, and must break a property. Evidence about an address can be false at any
  * time, so a shortcut that trusts it is always enabled. */
