@@ -5,6 +5,7 @@ import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
@@ -20,13 +21,24 @@ public final class ClusterViews {
 
     public static Picture fromGossip(
             NodeTable nodeTable, GossipModel gossip, SortedMap<NodeId, Status> statuses, Isolation isolation) {
+        return fromGossip(nodeTable, gossip, 0, statuses, isolation);
+    }
+
+    /** Returns the view in which the nodes in the bit mask {@code starting} have {@link Standing#STARTING_ROLE}. */
+    static Picture fromGossip(
+            NodeTable nodeTable,
+            GossipModel gossip,
+            long starting,
+            SortedMap<NodeId, Status> statuses,
+            Isolation isolation) {
         List<Voter> voters = new ArrayList<>();
         SortedSet<Accusation> accusations = new TreeSet<>();
         SortedSet<NodeId> seen = new TreeSet<>();
         for (Phase phase : Phase.values()) {
-            BitMasks.forEach(
-                    gossip.memberMaskIn(phase),
-                    nodeIndex -> voters.add(Voter.of(nodeTable.nodeId(nodeIndex), phase, gossip.upNumber(nodeIndex))));
+            BitMasks.forEach(gossip.memberMaskIn(phase), nodeIndex -> {
+                Voter voter = Voter.of(nodeTable.nodeId(nodeIndex), phase, gossip.upNumber(nodeIndex));
+                voters.add(BitMasks.contains(starting, nodeIndex) ? Standing.STARTING.applyTo(voter) : voter);
+            });
         }
         BitMasks.forEach(gossip.seenByMask(), nodeIndex -> seen.add(nodeTable.nodeId(nodeIndex)));
         BitMasks.forEach(

@@ -53,6 +53,15 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     /** The addresses at which the supervisor starts no node, as a bit mask. */
     long closedAddresses;
 
+    /**
+     * The nodes that become voters only after their start, as a bit mask. The others behave like an earlier release,
+     * which counts every member that is up.
+     */
+    long slowStarters;
+
+    /** The upper bound on the time from when one of the {@link #slowStarters} is up until its start has finished. */
+    long maxStartNanos = 1;
+
     /** Checks why nodes stop, in the runs that know whether a node deserves to. */
     @Nullable
     ExitChecker exitChecker;

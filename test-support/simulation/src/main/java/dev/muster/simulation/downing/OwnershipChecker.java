@@ -25,6 +25,17 @@ final class OwnershipChecker {
         BitMasks.forEach(nodes, node -> world.findRunningNode(node).ifPresent(this::check));
     }
 
+    /**
+     * Notes that no running node is a member. Their cluster may have admitted and fenced some of them without their
+     * noticing, which does not bind the next cluster.
+     */
+    void onClusterEnded() {
+        for (SimulatedDowningNode node : world.runningNodes()) {
+            fencedNodes &= ~BitMasks.of(node.nodeIndex);
+            removedNodes &= ~BitMasks.of(node.nodeIndex);
+        }
+    }
+
     boolean isFencedOrRemoved(int nodeIndex) {
         return BitMasks.contains(fencedNodes | removedNodes, nodeIndex);
     }

@@ -47,6 +47,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private boolean hasAskedToLeave;
     private boolean hasRequestedJoin;
     private boolean hasJoinRival;
+    private @Nullable Long startEndNanos;
+    private boolean hasFinishedStarting;
 
     SimulatedDowningNode(DowningWorld world, int nodeIndex) {
         this.world = world;
@@ -104,6 +106,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         return downing.hasClusterRecord();
     }
 
+    boolean hasFinishedStarting() {
+        return hasFinishedStarting;
+    }
+
     boolean hasAskedToLeave() {
         return hasAskedToLeave;
     }
@@ -117,9 +123,11 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private void tick() {
         if (daemon.isMember()) {
             execute(downing.tick(localClockNanos()));
+            finishStartIfDue();
             runPeriodicMembershipAndShardingTasks();
         } else if (formationDriver == null) {
             if (world.shouldFormCluster(this)) {
+                world.checker.onClusterEnded();
                 formCluster();
             } else {
                 sendToRandomAddress(new PekkoMessage.Join());
@@ -131,6 +139,20 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (!isTerminated) {
             sendToRandomAddress(new PekkoMessage.Alive(detector.recentSendersMaskOrZeroIfUntracked()));
             world.simulateEntityMessageAndCheckOwnership(this);
+        }
+    }
+
+    private void finishStartIfDue() {
+        if (hasFinishedStarting
+                || !BitMasks.contains(world.slowStarters & daemon.gossip().memberMaskIn(Phase.UP), nodeIndex)) {
+            return;
+        }
+        if (startEndNanos == null) {
+            startEndNanos = localClockNanos() + random.nextLong(world.maxStartNanos);
+        }
+        if (localClockNanos() - startEndNanos >= 0) {
+            hasFinishedStarting = true;
+            execute(downing.onStartFinished(localClockNanos()));
         }
     }
 
@@ -355,10 +377,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             if (world.exitChecker != null) {
                 world.exitChecker.onGossip(this);
             }
-            execute(downing.onViewChanged(
-                    localClockNanos(),
-                    ClusterViews.fromGossip(
-                            world.nodeTable, next, detector.statuses(), detector.localIsolationStatus())));
+            reportView();
         }
     }
 
@@ -366,11 +385,20 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     private void notifyDowningIfDetectorChanged() {
         if (detector.statusChangeToken() != reportedDetectorVersion) {
             reportedDetectorVersion = detector.statusChangeToken();
-            execute(downing.onViewChanged(
-                    localClockNanos(),
-                    ClusterViews.fromGossip(
-                            world.nodeTable, reportedGossip, detector.statuses(), detector.localIsolationStatus())));
+            reportView();
         }
+    }
+
+    private void reportView() {
+        long starting = BitMasks.contains(world.slowStarters, nodeIndex) ? world.slowStarters : 0;
+        execute(downing.onViewChanged(
+                localClockNanos(),
+                ClusterViews.fromGossip(
+                        world.nodeTable,
+                        reportedGossip,
+                        starting,
+                        detector.statuses(),
+                        detector.localIsolationStatus())));
     }
 
     // ---- outputs

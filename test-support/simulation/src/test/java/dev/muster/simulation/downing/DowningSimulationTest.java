@@ -113,6 +113,8 @@ class DowningSimulationTest {
                 "STABLE_PERIOD",
                 "QUORUM_FOR_THE_DEAD",
                 "FAILED_JOINERS_DO_NOT_COUNT",
+                "ONLY_STARTED_NODES_VOTE",
+                "ALL_MEMBERS_ADMIT_A_VOTER",
                 "RECORDED_VOTERS",
                 "STORE_BREAKS_TIES",
                 "SURVIVORS_CONTINUE",
