@@ -1,7 +1,6 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
-import dev.muster.harness.LogTail;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.control.RefusedCallException;
 import dev.muster.testkit.process.CallTimeoutException;
@@ -66,8 +65,8 @@ public final class ClusterNode {
     Optional<String> describeUnexpectedExit() {
         return isExitExpected || !process.hasEnded()
                 ? Optional.empty()
-                : Optional.of(name + " (pid " + pid() + ") exited unexpectedly, exit code " + process.exitCode()
-                        + "; its log ends:\n" + LogTail.readLastLines(log(), JvmProcess.TAIL_LINES));
+                : Optional.of(name + " (pid " + pid() + ") exited unexpectedly, exit code " + process.exitCode() + "; "
+                        + JvmProcess.describeLogEnd(log()));
     }
 
     /** Prevents the exit of the current JVM from failing the test. */

@@ -1,5 +1,6 @@
 package dev.muster.testkit;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -7,8 +8,9 @@ import java.util.Optional;
  *
  * @param className the binary name of the test class
  * @param method the name of the test method
+ * @param options further options of the run, each as {@code name=value}
  */
-record RerunCommand(String className, String method) {
+record RerunCommand(String className, String method, List<String> options) {
     /**
      * Returns the shell command, which must be run in the module directory.
      *
@@ -27,6 +29,7 @@ record RerunCommand(String className, String method) {
         command.append(" -Dcluster.seed=").append(seed);
         plan.ifPresent(file -> command.append(" -Dcluster.plan=").append(file));
         network.ifPresent(mode -> command.append(" -Dcluster.network=").append(mode));
+        options.forEach(each -> command.append(" -D").append(each));
         return command.toString();
     }
 }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.commons.support.AnnotationSupport;
@@ -72,12 +73,18 @@ record TestRunSpec(
                         .map(ClusterSchema::newIn)
                         .orElse(null));
         FaultPlan plan = property == null ? null : loadOrGeneratePlan(context, property, settings);
-        RerunCommand rerun = new RerunCommand(type.getName(), method.getName());
+        RerunCommand rerun = new RerunCommand(type.getName(), method.getName(), givenStallOptions(context));
         Duration bound = DurationOptionParser.parse(
                 STALL_BOUND_OPTION, readOption(context, STALL_BOUND_OPTION).orElse("2s"));
         StallGuard.Policy onStall =
                 parseStallPolicy(readOption(context, ON_STALL_OPTION).orElse("abort"));
         return new TestRunSpec(settings, modes, plan, rerun, bound, onStall);
+    }
+
+    private static List<String> givenStallOptions(ExtensionContext context) {
+        return Stream.of(STALL_BOUND_OPTION, ON_STALL_OPTION)
+                .flatMap(name -> readOption(context, name).map(value -> name + "=" + value.strip()).stream())
+                .toList();
     }
 
     /** Returns a copy with another plan and its own directory. */

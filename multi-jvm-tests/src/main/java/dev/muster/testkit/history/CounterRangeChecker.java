@@ -36,7 +36,7 @@ final class CounterRangeChecker {
     static Verdict check(Transcript transcript, Consistency consistency) {
         CounterRangeChecker checker = new CounterRangeChecker(consistency, transcript.settledNanos());
         transcript.callsByCounter().forEach(checker::checkCounter);
-        checker.findings.addRemark(checker.readCount + " reads");
+        checker.findings.addExamined(checker.readCount, "reads");
         checker.findings.addRemarkIfPositive(
                 checker.rangeOnlyReads, "of them checked against the range only: too many possible sums");
         checker.findings.addRemarkIfPositive(checker.unsettledReads, "of them before the replicas had settled");

@@ -8,12 +8,16 @@ import org.jspecify.annotations.Nullable;
  * Collects the findings of one check and derives its verdict. A violation takes precedence over an inconclusive result.
  */
 final class Findings {
+    /** The remarks of a valid verdict whose check found nothing to examine. */
+    static final List<String> NO_DATA = List.of("no data");
+
     private static final int MAX_REPORTED_VIOLATIONS = 10;
 
     private final String checkName;
     private final List<String> violations = new ArrayList<>();
     private final List<String> remarks = new ArrayList<>();
     private int violationCount;
+    private boolean hasExaminedAny;
     private @Nullable String inconclusiveReason;
 
     Findings(String checkName) {
@@ -46,13 +50,15 @@ final class Findings {
         }
     }
 
-    void addRemark(String remark) {
-        remarks.add(remark);
+    /** Records how many things of one kind, such as "reads", the check has examined. */
+    void addExamined(int count, String kind) {
+        hasExaminedAny |= count > 0;
+        remarks.add(count + " " + kind);
     }
 
     void addRemarkIfPositive(int count, String description) {
         if (count > 0) {
-            addRemark(count + " " + description);
+            remarks.add(count + " " + description);
         }
     }
 
@@ -65,7 +71,7 @@ final class Findings {
             return new Verdict.Violation(checkName, evidence);
         }
         return inconclusiveReason == null
-                ? new Verdict.Valid(checkName, remarks)
+                ? new Verdict.Valid(checkName, hasExaminedAny ? remarks : NO_DATA)
                 : new Verdict.Unknown(checkName, inconclusiveReason);
     }
 }

@@ -45,7 +45,7 @@ final class LinearizabilityChecker {
     }
 
     private Verdict toVerdict() {
-        findings.addRemark(objectCount + " objects");
+        findings.addExamined(objectCount, "objects");
         return findings.toVerdict();
     }
 

@@ -47,7 +47,7 @@ final class LockOverlapChecker {
         }
         Findings findings = new Findings(CHECK_NAME);
         grantsByLock.forEach((lock, grants) -> checkOverlaps(lock, grants.values(), findings));
-        findings.addRemark(grantsByLock.values().stream().mapToInt(Map::size).sum() + " grants");
+        findings.addExamined(grantsByLock.values().stream().mapToInt(Map::size).sum(), "grants");
         return findings.toVerdict();
     }
 

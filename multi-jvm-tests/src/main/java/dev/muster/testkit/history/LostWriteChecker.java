@@ -43,8 +43,8 @@ final class LostWriteChecker {
         LostWriteChecker checker = new LostWriteChecker(transcript);
         checker.checkSets(sets);
         checker.checkRegisters(registers);
-        checker.findings.addRemark(checker.elementCount + " elements");
-        checker.findings.addRemark(checker.readCount + " reads of registers");
+        checker.findings.addExamined(checker.elementCount, "elements");
+        checker.findings.addExamined(checker.readCount, "reads of registers");
         checker.findings.addRemarkIfPositive(checker.toleratedCount, "elements seen late, as " + sets + " permits");
         return checker.findings.toVerdict();
     }

@@ -25,11 +25,25 @@ public record Report(List<Verdict> verdicts) {
     /**
      * Asserts that every verdict is valid.
      *
-     * @throws AssertionError if one is not; the message includes all verdicts
+     * @throws AssertionError if one is not; the first line of the message names a violation, and the rest lists all verdicts
      */
     public void requireValid() {
         if (!isValid()) {
-            throw new AssertionError("the history does not pass\n" + describe());
+            throw new AssertionError("the history does not pass: " + describeFirstProblem() + "\n" + describe());
         }
+    }
+
+    /** Prefers a violation to an inconclusive check. */
+    private String describeFirstProblem() {
+        for (Verdict verdict : verdicts) {
+            if (verdict instanceof Verdict.Violation violation) {
+                return violation.check() + ": " + violation.evidence().get(0);
+            }
+        }
+        return verdicts.stream()
+                .filter(verdict -> verdict instanceof Verdict.Unknown)
+                .findFirst()
+                .orElseThrow()
+                .describe();
     }
 }

@@ -44,7 +44,7 @@ final class SenderOrderChecker {
             checker.arrivals.computeIfAbsent(pair, unused -> new ArrayList<>()).add(arrival);
         }
         checker.sends.keySet().forEach(checker::checkPair);
-        checker.findings.addRemark(checker.sends.size() + " pairs");
+        checker.findings.addExamined(checker.sends.size(), "pairs");
         return checker.findings.toVerdict();
     }
 

@@ -42,7 +42,7 @@ final class SetReadChecker {
                 .forEach((key, calls) -> checker.findings.markInconclusiveIfNeverRead("set " + key, calls));
         List<SetElementHistory> elements = SetElementHistory.allFrom(transcript);
         elements.forEach(checker::checkElement);
-        checker.findings.addRemark(elements.size() + " elements");
+        checker.findings.addExamined(elements.size(), "elements");
         return checker.findings.toVerdict();
     }
 

@@ -58,7 +58,7 @@ final class SingleInstanceChecker {
         checker.intervalsByEntity.forEach(
                 (entity, intervals) -> checker.checkOverlaps(entity, List.copyOf(intervals.values())));
         transcript.observations(Event.Effect.class).forEach(checker::checkStaleEffect);
-        checker.findings.addRemark(checker.intervalsByEntity.size() + " entities");
+        checker.findings.addExamined(checker.intervalsByEntity.size(), "entities");
         return checker.findings.toVerdict();
     }
 

@@ -23,7 +23,8 @@ public sealed interface Verdict {
     }
 
     /**
-     * A correct system could have produced the history.
+     * A correct system could have produced the history. This is also the verdict of a check for which the history has
+     * no data, whose description then says "not checked".
      *
      * @param remarks what the check examined and which anomalies it tolerated
      */
@@ -35,6 +36,9 @@ public sealed interface Verdict {
 
         @Override
         public String describe() {
+            if (remarks.equals(Findings.NO_DATA)) {
+                return check + ": not checked, the history has no data for it";
+            }
             return check + ": valid" + (remarks.isEmpty() ? "" : " (" + String.join("; ", remarks) + ")");
         }
     }

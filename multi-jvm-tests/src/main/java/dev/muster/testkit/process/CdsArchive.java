@@ -1,6 +1,5 @@
 package dev.muster.testkit.process;
 
-import dev.muster.harness.LogTail;
 import dev.muster.testkit.classpath.ClassPath;
 import dev.muster.testkit.classpath.ContentHash;
 import java.io.IOException;
@@ -114,8 +113,7 @@ final class CdsArchive {
                     .stopGracefully(WRITE_TIMEOUT);
         }
         if (!Files.exists(unfinished)) {
-            throw new IOException("The warm-up JVM wrote no archive; its log ends:\n"
-                    + LogTail.readLastLines(log, JvmProcess.TAIL_LINES));
+            throw new IOException("The warm-up JVM wrote no archive; " + JvmProcess.describeLogEnd(log));
         }
         Files.move(unfinished, archive, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }

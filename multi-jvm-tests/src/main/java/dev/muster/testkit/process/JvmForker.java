@@ -2,7 +2,6 @@ package dev.muster.testkit.process;
 
 import dev.muster.harness.ChildJvm;
 import dev.muster.harness.JvmOutputReader;
-import dev.muster.harness.LogTail;
 import dev.muster.testkit.control.AsyncDeliveryQueue;
 import dev.muster.testkit.control.ControlChannel;
 import dev.muster.testkit.stall.StallMonitor;
@@ -118,9 +117,7 @@ final class JvmForker {
         } catch (ClosedChannelException neverConnected) {
             jvm.kill();
             throw new StartException(
-                    jvm + " never connected; its log ends:\n"
-                            + LogTail.readLastLines(launch.log(), JvmProcess.TAIL_LINES),
-                    neverConnected);
+                    jvm + " never connected; " + JvmProcess.describeLogEnd(launch.log()), neverConnected);
         } finally {
             closeOnExitOrTimeout.cancel(false);
         }

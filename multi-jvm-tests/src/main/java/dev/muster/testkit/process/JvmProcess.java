@@ -77,10 +77,14 @@ public final class JvmProcess<T extends AutoCloseable> {
         } catch (RuntimeException failure) {
             kill();
             throw new StartException(
-                    name + " did not start: " + failure.getMessage() + "\nits log ends:\n"
-                            + LogTail.readLastLines(log, TAIL_LINES),
-                    failure);
+                    name + " did not start: " + failure.getMessage() + "\n" + describeLogEnd(log), failure);
         }
+    }
+
+    /** Returns the last lines of a process's log, or that it is empty, as the last clause of a failure message. */
+    public static String describeLogEnd(Path log) {
+        String tail = LogTail.readLastLines(log, TAIL_LINES);
+        return tail.isBlank() ? "its log is empty" : "its log ends:\n" + tail;
     }
 
     public String name() {

@@ -29,7 +29,7 @@ class ChecksTest {
                         counter range: valid (1 reads)
                         set: valid (1 elements)
                         register: valid (1 objects)
-                        exclusive locks: valid (0 grants)""");
+                        exclusive locks: not checked, the history has no data for it""");
     }
 
     @Test
@@ -43,6 +43,17 @@ class ChecksTest {
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(
                         "counter range: VIOLATED\n  out of range: #2 a counter-read k (7..8 ns) ok count 9");
+    }
+
+    @Test
+    void the_first_line_of_a_failure_names_the_violation() {
+        HistoryBuilder history =
+                new HistoryBuilder().put(1, 2, "a", "e").add(3, 4, "a", 1).count(7, 8, "a", 9);
+
+        Report report = Checks.all(history.transcript());
+
+        assertThatThrownBy(report::requireValid)
+                .hasMessageStartingWith("the history does not pass: counter range: out of range: #3 a counter-read k");
     }
 
     @Test
@@ -67,13 +78,13 @@ class ChecksTest {
         Report report = Checks.all(history.transcript());
 
         assertThat(report.describe()).isEqualTo("""
-                        single instance: valid (0 entities)
+                        single instance: not checked, the history has no data for it
                         no lost acknowledged write: unknown, no read of set s, so its updates cannot be verified
-                        order per sender: valid (0 pairs)
+                        order per sender: not checked, the history has no data for it
                         counter range: unknown, no read of counter k, so its updates cannot be verified
                         set: unknown, no read of set s, so its updates cannot be verified
                         register: unknown, no read of register r, so its updates cannot be verified
-                        exclusive locks: valid (0 grants)""");
+                        exclusive locks: not checked, the history has no data for it""");
         assertUnknown(Checks.linearizable(history.transcript(), 100)).contains("no read of register r");
     }
 
