@@ -2,6 +2,7 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.faults.FaultKind;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that each sender's messages arrive exactly once and in order, with eight senders and fifty entities, while
- * entities are passivated and nodes join and leave.
+ * entities are passivated, nodes join and leave, and connections are reset. A sender fails if an ask is not answered.
  */
 @ClusterTest(
         nodes = 2,
@@ -23,6 +24,19 @@ import org.junit.jupiter.api.Test;
 class MessageOrderIT {
     private static final int SENDERS_EACH = 4;
     private static final long SOME = 2_000;
+
+    @Test
+    @Tag("smoke")
+    @ClusterTest(nodes = 2, setup = PassivatingTapesSetup.class, faults = FaultKind.RESET)
+    void every_tell_arrives_once_and_every_ask_is_answered_while_connections_are_reset(Cluster cluster)
+            throws InterruptedException {
+        tellAndCheck(cluster, () -> {
+            for (int reset = 0; reset < 3; reset++) {
+                cluster.network().reset(cluster.node("n1"), cluster.node("n2"));
+                awaitSome(cluster);
+            }
+        });
+    }
 
     @Test
     @Tag("chaos")
