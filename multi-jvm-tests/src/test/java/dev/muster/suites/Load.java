@@ -33,7 +33,7 @@ final class Load implements AutoCloseable {
     private static final int BURST = 4;
     private static final int READ_EVERY = 4;
     private static final int LONGEST_REASON = 200;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final Duration PAUSE = Duration.ofMillis(20);
     /** The time allowed for a call to a node beyond its request timeout, because the node may be paused. */
     private static final Duration CALL_RESERVE = Duration.ofSeconds(10);
 
@@ -42,6 +42,7 @@ final class Load implements AutoCloseable {
 
     private final History history;
     private final Duration timeout;
+    private final Duration pause;
     private final List<Thread> clients = new ArrayList<>();
     private final AtomicBoolean isOver = new AtomicBoolean();
     private final AtomicLong acknowledged = new AtomicLong();
@@ -58,15 +59,21 @@ final class Load implements AutoCloseable {
 
     private List<ClusterNode> nodes;
 
-    private Load(History history, Collection<ClusterNode> nodes, Duration timeout) {
+    private Load(History history, Collection<ClusterNode> nodes, Duration timeout, Duration pause) {
         this.history = history;
+        this.pause = pause;
         this.timeout = timeout;
         this.nodes = List.copyOf(nodes);
     }
 
     /** Starts the clients on these nodes, with the request timeout {@link LedgerRequests#BRIEFLY}. */
     static Load begin(History history, Collection<ClusterNode> nodes) {
-        return begin(history, nodes, LedgerRequests.BRIEFLY);
+        return begin(history, nodes, LedgerRequests.BRIEFLY, PAUSE);
+    }
+
+    /** Like {@link #begin}, with the given pause after each step, so that the history of a long run stays small. */
+    static Load beginSlowly(History history, Collection<ClusterNode> nodes, Duration pause) {
+        return begin(history, nodes, LedgerRequests.BRIEFLY, pause);
     }
 
     /**
@@ -74,11 +81,11 @@ final class Load implements AutoCloseable {
      * that a request was lost.
      */
     static Load beginPatiently(History history, Collection<ClusterNode> nodes) {
-        return begin(history, nodes, LedgerRequests.PATIENTLY);
+        return begin(history, nodes, LedgerRequests.PATIENTLY, PAUSE);
     }
 
-    private static Load begin(History history, Collection<ClusterNode> nodes, Duration timeout) {
-        Load load = new Load(history, nodes, timeout);
+    private static Load begin(History history, Collection<ClusterNode> nodes, Duration timeout, Duration pause) {
+        Load load = new Load(history, nodes, timeout, pause);
         for (int i = 0; i < CLIENTS; i++) {
             int number = i;
             Thread thread = new Thread(() -> load.work(number), "muster-test-client-" + i);
@@ -186,7 +193,7 @@ final class Load implements AutoCloseable {
                 } finally {
                     lock.readLock().unlock();
                 }
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(pause.toNanos());
             }
         } catch (RuntimeException | Error unexpected) {
             broken.add(unexpected);
