@@ -4,6 +4,5 @@ import dev.muster.testkit.history.Event;
 abstract class Context {
     Cluster cluster;
     Lock lock;
-
-    abstract void addAndReadVisits(Cluster cluster, History history);
+    History history;
 }

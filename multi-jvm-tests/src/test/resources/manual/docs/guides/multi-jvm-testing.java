@@ -1,0 +1,1 @@
+import dev.muster.testkit.history.Outcome;
