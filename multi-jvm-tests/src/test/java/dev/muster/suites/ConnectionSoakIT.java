@@ -150,7 +150,7 @@ class ConnectionSoakIT extends PostgresqlFixture {
                 cluster.during(
                         "no node ends",
                         drawMillis(500, 3_000),
-                        () -> findEndedMembers().isEmpty());
+                        () -> load.findEndedMembers().isEmpty());
             }
             requireRecovery();
             report(clients.toString());
@@ -268,7 +268,9 @@ class ConnectionSoakIT extends PostgresqlFixture {
 
     private FaultPlan drawResets(List<String> names, int withinMillis) {
         FaultPlan plan = new FaultPlan(Stream.generate(() -> {
-                    Links links = new Links(List.of(names.get(random.nextInt(names.size()))), names);
+                    int first = random.nextInt(names.size());
+                    Links pair = Links.of(names.get(first), names.get((first + 1) % names.size()));
+                    Links links = random.nextInt(3) == 0 ? Links.ALL : pair;
                     return new Fault(drawMillis(0, withinMillis).toNanos(), new Effect.Reset(links), 0);
                 })
                 .limit(1 + random.nextInt(4))
@@ -287,18 +289,11 @@ class ConnectionSoakIT extends PostgresqlFixture {
     }
 
     private void awaitServices() {
-        assertThat(findEndedMembers()).as("nodes that ended by themselves").isEmpty();
         Map<String, Duration> times = load.awaitRecovery(RECOVERY);
         cluster.awaitUp(load.members(), RECOVERY);
         StringBuilder line = new StringBuilder("recovered; last seen lagging, in ms:");
         times.forEach((service, time) -> line.append(" " + service + " " + time.toMillis() + ";"));
         report(line.toString());
-    }
-
-    private List<ClusterNode> findEndedMembers() {
-        return load.members().stream()
-                .filter(member -> member.isTerminated() || !member.isAlive())
-                .toList();
     }
 
     /** Also prints the line, because the timeline of a long run keeps only its end. */

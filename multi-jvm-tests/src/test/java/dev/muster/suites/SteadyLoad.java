@@ -68,20 +68,35 @@ final class SteadyLoad {
     }
 
     /**
-     * Waits until every service on every member has completed work that began after this call, and returns the time
-     * that each service took.
+     * Waits until every service on every member has completed work that began after this call. Returns the time at
+     * which each service was last seen lagging.
      */
     Map<String, Duration> awaitRecovery(Duration timeout) {
         long beginNanos = System.nanoTime();
+        requireNoEndedMember();
         List<Mark> running = workers.values().stream().map(Worker::mark).toList();
         Map<String, Duration> times = new TreeMap<>();
         cluster.await("every service has recovered", timeout, () -> {
+            if (!findEndedMembers().isEmpty()) {
+                return true;
+            }
             Map<String, String> lagging = findLagging(running);
             lagging.keySet().forEach(service -> times.put(service, Duration.ofNanos(System.nanoTime() - beginNanos)));
             assertThat(lagging).as("lagging services").isEmpty();
             return true;
         });
+        requireNoEndedMember();
         return times;
+    }
+
+    List<ClusterNode> findEndedMembers() {
+        return members().stream()
+                .filter(member -> member.isTerminated() || !member.isAlive())
+                .toList();
+    }
+
+    private void requireNoEndedMember() {
+        assertThat(findEndedMembers()).as("nodes that ended by themselves").isEmpty();
     }
 
     private Map<String, String> findLagging(List<Mark> running) {
