@@ -200,7 +200,8 @@ class ConnectionSoakIT extends PostgresqlFixture {
 
     /** The services may work for a while without the control connection, so this also waits for its replacement. */
     private void silenceConnection(ClusterNode from, ClusterNode to) {
-        ConnectionType type = ConnectionType.values()[random.nextInt(ConnectionType.values().length)];
+        List<ConnectionType> types = List.of(ConnectionType.values());
+        ConnectionType type = types.get(random.nextInt(types.size()));
         List<Integer> deadPorts = sourcePorts(from, to, type);
         report("dead-connection " + type.word() + " " + from.name() + ">" + to.name() + ", ports " + deadPorts);
         assertThat(cluster.network().deadConnection(from, to, type))

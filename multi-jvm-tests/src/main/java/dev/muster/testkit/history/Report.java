@@ -25,7 +25,8 @@ public record Report(List<Verdict> verdicts) {
     /**
      * Asserts that every verdict is valid.
      *
-     * @throws AssertionError if one is not; the first line of the message names a violation, and the rest lists all verdicts
+     * @throws AssertionError if one is not; the first line of the message names a violation, and the rest lists all
+     *     verdicts
      */
     public void requireValid() {
         if (!isValid()) {
