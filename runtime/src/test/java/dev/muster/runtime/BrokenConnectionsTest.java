@@ -8,6 +8,7 @@ import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestOutcome;
 import java.io.IOException;
@@ -139,6 +140,23 @@ class BrokenConnectionsTest {
         tellUntil(box, () -> sent.get() > sentBefore + 10); // The messages return before the votes do.
         proxies.get(0).resume();
 
+        assertAllArrivedInOrder();
+    }
+
+    @Test
+    void a_node_without_a_lease_keeps_its_own_tells_and_refuses_its_own_asks() throws IOException {
+        String id = startWithBoxOnLast(2, "60s").id();
+        EntityRef<Box> box = nodes.get(1).entity(Box.class, id);
+        assertThat(box.ask(new Box.Where(), LONG)).succeedsWithin(LONG).isEqualTo(1);
+
+        proxies.forEach(Relay::hang);
+        await().atMost(LONG).until(() -> !NodeLease.of(nodes.get(1).system()).isValid());
+        tellUntil(box, () -> sent.get() == 10);
+        CompletionStage<Integer> refused = box.ask(new Box.Where(), LONG);
+        proxies.forEach(Relay::resume);
+        tellUntil(box, () -> !handled.isEmpty());
+
+        assertThat(refused).failsWithin(LONG).withThrowableThat().withCauseInstanceOf(NotOwner.class);
         assertAllArrivedInOrder();
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.membership.connection;
 
+import java.util.Objects;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicReference;
@@ -14,8 +15,6 @@ import scala.collection.immutable.Map;
  * counts as a failure. The next message opens a new connection. Artery has no API for this.
  */
 final class ArteryConnections {
-    private static final RuntimeException IDLE = Association.OutboundStreamStopIdleSignal$.MODULE$;
-
     private ArteryConnections() {}
 
     /** Does nothing if there is no such connection. Messages that are on their way are lost. */
@@ -24,7 +23,7 @@ final class ArteryConnections {
         SharedKillSwitch killSwitch =
                 isControl ? association.associationState().controlIdleKillSwitch() : markMessageStreamIdle(association);
         if (killSwitch != null) {
-            killSwitch.abort(IDLE);
+            killSwitch.abort(Association.OutboundStreamStopIdleSignal$.MODULE$);
         }
     }
 
@@ -36,15 +35,12 @@ final class ArteryConnections {
                     Association.class.getDeclaredMethod("setStopReason", int.class, Association.StopSignal.class);
             field.setAccessible(true);
             setStopReason.setAccessible(true);
-            Option<Association.OutboundStreamMatValues> stream = ((AtomicReference<
-                                    Map<Object, Association.OutboundStreamMatValues>>)
-                            field.get(association))
-                    .get()
-                    .get(Association.OrdinaryQueueIndex());
+            var streams = (AtomicReference<Map<Object, Association.OutboundStreamMatValues>>) field.get(association);
+            Option<Association.OutboundStreamMatValues> stream = Objects.requireNonNull(streams.get()).get(Association.OrdinaryQueueIndex());
             if (stream.isEmpty()) {
                 return null;
             }
-            setStopReason.invoke(association, Association.OrdinaryQueueIndex(), IDLE);
+            setStopReason.invoke(association, Association.OrdinaryQueueIndex(), Association.OutboundStreamStopIdleSignal$.MODULE$);
             return stream.get().streamKillSwitch();
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException("Unsupported Pekko version: cannot close Artery's message stream", failure);

@@ -5,6 +5,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.wire.ControlFrame;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -126,7 +127,7 @@ public final class ConnectionMonitor implements Extension {
     }
 
     private void tick(ArteryTransport transport) {
-        for (PeerConnections peer : peersByUid.values()) {
+        for (PeerConnections peer : List.copyOf(peersByUid.values())) {
             try {
                 Association association = transport.association(peer.peer.uid());
                 if (association == null

@@ -27,8 +27,10 @@ public final class ConnectionProgress {
     private static final int IDLE_TICKS_BEFORE_REQUEST = 12;
 
     private static final int UNANSWERED_REQUESTS = 4;
-    /** Each replacement that does not help doubles the wait, because a slow machine needs time to connect. */
+    /** Each replacement doubles the wait, because the network or a machine may only be slow. */
     private static final int MAX_DOUBLINGS = 2;
+    /** The doubling ends after this many ticks without a repeated request. */
+    private static final int CALM_TICKS = 40;
     /** A message is acknowledged only as a whole, so each of this many bytes in the largest one adds a tick. */
     private static final int MIN_BYTES_PER_TICK = 8 << 10;
 
@@ -51,6 +53,7 @@ public final class ConnectionProgress {
     private int stalledTicks;
     private int requests;
     private int replacements;
+    private int calmTicks;
     private int largestBytes;
     private int largestNumber;
 
@@ -75,8 +78,11 @@ public final class ConnectionProgress {
     public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean isPeerHeard) {
         if (latestAcknowledged != acknowledged) {
             acknowledged = latestAcknowledged;
-            replacements = 0;
             restartWait(acknowledged - settled > 0 ? acknowledged : settled);
+        }
+        calmTicks = requests > 1 ? 0 : Math.min(calmTicks + 1, CALM_TICKS);
+        if (calmTicks == CALM_TICKS) {
+            replacements = 0;
         }
         if (maxBytes > largestBytes / 2) {
             largestBytes = Math.max(largestBytes, maxBytes);

@@ -59,6 +59,15 @@ class ConnectionProgressTest {
     }
 
     @Test
+    void the_longer_wait_outlasts_an_acknowledgment_and_ends_after_a_calm_time() {
+        assertThat(run(7, tick -> control.tick(tick, 0, SMALL, false))).endsWith(Action.REPLACE);
+
+        assertThat(run(11, tick -> control.tick(8 + tick, 8, SMALL, false))).endsWith(Action.REPLACE);
+        run(40, tick -> control.tick(20, 20, 0, true));
+        assertThat(run(7, tick -> control.tick(20 + tick, 20, SMALL, false))).endsWith(Action.REPLACE);
+    }
+
+    @Test
     void a_large_message_gets_time_to_arrive_until_it_is_acknowledged() {
         assertThat(run(32, tick -> messages.tick(tick, 0, tick == 1 ? 256 << 10 : SMALL, true)))
                 .doesNotContain(Action.REPLACE);

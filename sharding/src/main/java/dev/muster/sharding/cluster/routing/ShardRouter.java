@@ -140,7 +140,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     private @Nullable Activation send(
             RequestDelivery delivery, @Nullable Activation cachedActivation, boolean mayOverdraw) {
-        if (target == holdTarget && !delivery.replyTo().isOneWay() && region.hasNoHost()) {
+        boolean isTell = delivery.replyTo().isOneWay();
+        if (isTell && target == localTarget && region.node().hasLostLease()) {
+            closeLocalRoute(); // Its entity would drop it, although the lease may return.
+        }
+        if (target == holdTarget && !isTell && host != null && region.node().hasLostLease()) {
+            region.entities().rejector().rejectStartWithoutLease(delivery);
+            return null;
+        }
+        if (target == holdTarget && !isTell && region.hasNoHost()) {
             // A timeout would leave the caller unsure of the outcome. A tell has no caller, so it waits for a host.
             delivery.replyTo()
                     .fail(
@@ -182,6 +190,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             throw new Overloaded(refusal);
         }
         return activation;
+    }
+
+    /** Holds messages until the shard has been located again, which on this node needs a lease. */
+    private synchronized void closeLocalRoute() {
+        ShardHost current = host;
+        if (target == localTarget && current != null) {
+            applyOutputs(route.onShardReleased(region.node().self(), current.epoch(), System.nanoTime()));
+        }
     }
 
     /**
@@ -246,13 +262,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /**
      * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
-     * stopped since.
+     * stopped since, or if the node has lost its lease.
      */
     void onShardLocated(ShardLocated located) {
         updateRoute(() -> {
             ShardHost localHost = host;
             boolean isStale = located.owner().equals(region.node().self())
-                    && (localHost == null || localHost.epoch() != located.epoch());
+                    && (localHost == null
+                            || localHost.epoch() != located.epoch()
+                            || region.node().hasLostLease());
             return isStale ? List.of() : route.onShardLocated(located.attempt(), located.owner(), located.epoch());
         });
     }

@@ -75,7 +75,7 @@ public final class RequestRejector {
     }
 
     /** Rejects a request to an inactive entity because its node has no lease. */
-    void rejectStartWithoutLease(RequestDelivery delivery) {
+    public void rejectStartWithoutLease(RequestDelivery delivery) {
         counters.fencedRequests.increment();
         reject(delivery, ReplyStatus.NOT_OWNER, NO_LEASE_PREFIX + "nothing was done");
     }
