@@ -41,6 +41,13 @@ public final class VirtualNetwork<M> {
         void receive(String from, M message);
     }
 
+    /** Carries the messages in place of the links, as a model of connections does. */
+    @FunctionalInterface
+    public interface Transport<M> {
+        /** Takes a message from a running node. It arrives only through {@link VirtualNetwork#deliver}. */
+        void send(String from, String to, M message);
+    }
+
     private final @Nullable ToIntFunction<M> messageSizer;
     private final long purposeSeed;
     private final VirtualEventQueue eventQueue = new VirtualEventQueue();
@@ -48,6 +55,7 @@ public final class VirtualNetwork<M> {
     private final HostRegistry<M> hosts;
     private final Map<MessageDropReason, Long> drops = new EnumMap<>(MessageDropReason.class);
     private @Nullable Runnable afterEach;
+    private @Nullable Transport<M> transport;
     private long maxTimerJitterNanos;
     private long nowNanos;
     private long traceHash = 0xCBF29CE484222325L;
@@ -248,9 +256,22 @@ public final class VirtualNetwork<M> {
         VirtualProcess<M> sender = hosts.getOrCreate(from).process;
         if (sender == null) {
             recordDrop(MessageDropReason.NO_NODE);
+        } else if (transport != null) {
+            transport.send(from, to, message);
         } else {
             sender.send(hosts.getOrCreate(to), message);
         }
+    }
+
+    /** Passes all further messages to {@code newTransport}, which must apply cuts and link faults itself. */
+    public void setTransport(Transport<M> newTransport) {
+        this.transport = newTransport;
+    }
+
+    /** Lets a running node handle a message at once. Call it from a timer of that node, so that pauses apply. */
+    public void deliver(String from, String to, M message) {
+        recordDelivery(message);
+        hosts.requireProcess(to).receiver.receive(from, message);
     }
 
     // ---- time

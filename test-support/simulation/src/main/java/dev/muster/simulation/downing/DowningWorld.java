@@ -62,6 +62,9 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     /** The upper bound on the time from when one of the {@link #slowStarters} is up until its start has finished. */
     long maxStartNanos = 1;
 
+    /** The addresses whose proxy refuses the connections from and to them, as a bit mask. */
+    long refusingProxies;
+
     /** Checks why nodes stop, in the runs that know whether a node deserves to. */
     @Nullable
     ExitChecker exitChecker;
@@ -313,12 +316,19 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
         SimulatedDowningNode listener = nodes[address];
         if (isCut) {
             return plan.addressFaults().portStatusAcrossCuts();
+        } else if (isRefusedByProxy(from.nodeIndex, nodeIndex)) {
+            return PortStatus.REFUSED;
         } else if (listener == null) {
             boolean isDirect = plan.addressFaults().exitProof() == AddressFaults.ExitProof.DIRECT_CONNECTIONS;
             PortStatus refusal = isDirect ? PortStatus.REFUSED_DIRECTLY : PortStatus.REFUSED;
             return plan.crashTakesHostDown() ? PortStatus.INCONCLUSIVE : refusal;
         }
         return PortStatus.OPEN;
+    }
+
+    boolean isRefusedByProxy(int fromIndex, int toIndex) {
+        return BitMasks.contains(refusingProxies, nodeTable.addressOf(fromIndex))
+                || BitMasks.contains(refusingProxies, nodeTable.addressOf(toIndex));
     }
 
     // ---- phases of a run

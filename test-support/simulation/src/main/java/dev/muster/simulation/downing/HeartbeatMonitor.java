@@ -21,37 +21,43 @@ import java.util.function.LongSupplier;
 
 /**
  * Simulates how Pekko monitors members on one node. Each member gets a {@link SwimFailureDetector} at its first
- * heartbeat. The settings are those for a local network.
+ * heartbeat.
  */
 public final class HeartbeatMonitor {
-    private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
-
-    private static final Duration SLOW_INTERVAL = HEARTBEAT_INTERVAL.multipliedBy(ClusterPace.SLOWDOWN);
-    private static final Duration LINK_FAILED_AFTER = Duration.ofSeconds(15);
-    private static final Config CONFIG = ConfigFactory.parseMap(Map.of(
-            "heartbeat-interval",
-            SLOW_INTERVAL,
-            ClusterPace.SLOWDOWN_KEY,
-            ClusterPace.SLOWDOWN,
-            "acceptable-heartbeat-pause",
-            Duration.ofSeconds(3)));
-
+    private final Duration interval;
+    private final Duration slowInterval;
+    private final Duration linkFailedAfter;
+    private final Config config;
     private final LongSupplier clockNanos;
     private final SwimView view = new SwimView();
     private final SortedMap<NodeId, SwimFailureDetector> detectors = new TreeMap<>();
     private long lastChangeNanos;
 
-    /** Creates a monitor without any members. */
+    /** Creates a monitor without any members, with the settings of the {@code lan} profile. */
     public HeartbeatMonitor(LongSupplier clockNanos) {
+        this(clockNanos, Duration.ofMillis(500), Duration.ofSeconds(3), Duration.ofSeconds(15));
+    }
+
+    HeartbeatMonitor(LongSupplier clockNanos, Duration interval, Duration acceptablePause, Duration linkFailedAfter) {
+        this.interval = interval;
+        this.slowInterval = interval.multipliedBy(ClusterPace.SLOWDOWN);
+        this.linkFailedAfter = linkFailedAfter;
+        this.config = ConfigFactory.parseMap(Map.of(
+                "heartbeat-interval",
+                slowInterval,
+                ClusterPace.SLOWDOWN_KEY,
+                ClusterPace.SLOWDOWN,
+                "acceptable-heartbeat-pause",
+                acceptablePause));
         this.clockNanos = clockNanos;
         view.setChangeListener(() -> lastChangeNanos = clockNanos.getAsLong());
     }
 
     /** Returns the time between two heartbeats, which is longer while nothing changes, as on a real node. */
     public Duration heartbeatInterval() {
-        boolean isSettled = clockNanos.getAsLong() - lastChangeNanos >= SLOW_INTERVAL.toNanos()
+        boolean isSettled = clockNanos.getAsLong() - lastChangeNanos >= slowInterval.toNanos()
                 && detectors.keySet().stream().allMatch(view::isHealthy);
-        return isSettled ? SLOW_INTERVAL : HEARTBEAT_INTERVAL;
+        return isSettled ? slowInterval : interval;
     }
 
     /**
@@ -81,8 +87,8 @@ public final class HeartbeatMonitor {
     }
 
     private SwimFailureDetector createDetector(NodeId member) {
-        SwimAccess access = new SwimAccess(view, LINK_FAILED_AFTER);
-        SwimFailureDetector detector = new SwimFailureDetector(CONFIG, () -> Optional.of(access), clockNanos);
+        SwimAccess access = new SwimAccess(view, linkFailedAfter);
+        SwimFailureDetector detector = new SwimFailureDetector(config, () -> Optional.of(access), clockNanos);
         detector.setAddress("pekko://simulation@" + member.address());
         return detector;
     }

@@ -45,15 +45,19 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
     private @Nullable VirtualTimer timer;
 
     SwimDetector(DowningWorld world, SimulatedDowningNode node) {
+        this(world, node, SwimSettings.lan(), new HeartbeatMonitor(node::localClockNanos));
+    }
+
+    SwimDetector(DowningWorld world, SimulatedDowningNode node, SwimSettings settings, HeartbeatMonitor monitor) {
         this.world = world;
         this.node = node;
-        this.monitor = new HeartbeatMonitor(node::localClockNanos);
+        this.monitor = monitor;
         this.firstHeartbeatSentNanos = new long[world.nodeTable.nodeCount];
         Arrays.fill(firstHeartbeatSentNanos, UNSEEN);
         this.swim = new Swim(
                 world.nodeTable.nodeId(node.nodeIndex),
                 world.network.nowNanos() / DowningWorld.MILLISECOND + node.nodeIndex,
-                SwimSettings.lan(),
+                settings,
                 world.network.newRandomStream("swim " + node.nodeIndex),
                 node.localClockNanos());
     }
