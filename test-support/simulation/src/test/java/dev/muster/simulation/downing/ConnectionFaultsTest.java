@@ -1,0 +1,119 @@
+package dev.muster.simulation.downing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.build.Seeds;
+import dev.muster.simulation.CoverageCounters;
+import dev.muster.simulation.downing.ArteryModel.Rule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Simulates TCP connections that are reset, back off and die singly. */
+class ConnectionFaultsTest {
+    private static final List<TimingProfile> PROFILES_BY_SEED =
+            List.of(TimingProfile.LAN, TimingProfile.LOCAL, TimingProfile.LAN, TimingProfile.WAN);
+    private static final long PROXY_RESTART_NANOS = Duration.ofMillis(1_500).toNanos();
+    private static final int MAX_SEEDS = 20;
+
+    @Test
+    void the_cluster_recovers_from_random_connection_faults() {
+        CoverageCounters coverage = requireRecovery(Seeds.share(30));
+
+        assertThat(coverage.count("replaced")).isPositive();
+    }
+
+    @Test
+    @Tag("chaos")
+    void the_cluster_recovers_for_ten_thousand_seeds() {
+        CoverageCounters coverage = requireRecovery(10_000);
+
+        System.out.print(coverage);
+        assertThat(coverage.namesNeverHit()).isEmpty();
+    }
+
+    @Test
+    void a_proxy_restart_of_half_a_lease_costs_no_lease() {
+        assertThat(findViolations(Seeds.share(10), Set.of(), run -> run.restartProxy(PROXY_RESTART_NANOS)))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void no_node_stops_after_an_outage_just_shorter_than_give_up_after(TimingProfile profile) {
+        assertThat(sweepOutages(profile, 1, Seeds.share(5))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("chaos")
+    void no_node_stops_after_any_outage_shorter_than_give_up_after(TimingProfile profile) {
+        assertThat(sweepOutages(profile, 40, 25)).isEmpty();
+    }
+
+    @Test
+    void the_simulation_detects_an_outage_that_lasts_until_the_next_retransmission() {
+        long outageNanos = Duration.ofSeconds(15).toNanos();
+
+        assertThat(findPlantedViolation(Rule.REPLACE, run -> run.cutAllLinks(outageNanos), "has not recovered in time"))
+                .isPresent();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REPLACE", "OWN_EVIDENCE"})
+    void the_simulation_detects_a_dead_connection_that_stays(Rule rule) {
+        assertThat(findPlantedViolation(rule, ConnectionFaultsRun::breakConnections, "has not been replaced"))
+                .isPresent();
+    }
+
+    @Test
+    void the_simulation_detects_a_slow_reconnect() {
+        assertThat(findPlantedViolation(
+                        Rule.QUICK_RECONNECT, run -> run.restartProxy(PROXY_RESTART_NANOS), "has lost its lease"))
+                .isPresent();
+    }
+
+    private static CoverageCounters requireRecovery(int seeds) {
+        CoverageCounters coverage = CoverageCounters.of(ConnectionFaultsRun.COVERAGE_EVENTS);
+        for (int seed = 1; seed <= seeds; seed++) {
+            ConnectionFaultsRun run =
+                    new ConnectionFaultsRun(seed, PROFILES_BY_SEED.get(seed % PROFILES_BY_SEED.size()), Set.of());
+            assertThat(run.run(ConnectionFaultsRun::injectRandomFaults)).isEmpty();
+            coverage.addAll(run.coverage);
+        }
+        return coverage;
+    }
+
+    /** Returns the violations after evenly spaced outages, the longest of which is 1 ms below {@code give-up-after}. */
+    private static List<String> sweepOutages(TimingProfile profile, int lengths, int seedsPerLength) {
+        long longestNanos = profile.downing.giveUpAfter().minusMillis(1).toNanos();
+        return LongStream.range(0, (long) lengths * seedsPerLength)
+                .parallel()
+                .mapToObj(index -> new ConnectionFaultsRun(index + 1, profile, Set.of())
+                        .run(run -> run.cutAllLinks(longestNanos * (index % lengths + 1) / lengths)))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static Optional<String> findPlantedViolation(
+            Rule disabledRule, Consumer<ConnectionFaultsRun> faults, String text) {
+        return findViolations(MAX_SEEDS, Set.of(disabledRule), faults)
+                .filter(violation -> violation.contains(text))
+                .findFirst();
+    }
+
+    private static Stream<String> findViolations(
+            int seeds, Set<Rule> disabledRules, Consumer<ConnectionFaultsRun> faults) {
+        return LongStream.rangeClosed(1, seeds)
+                .mapToObj(seed -> new ConnectionFaultsRun(seed, TimingProfile.LAN, disabledRules).run(faults))
+                .flatMap(Optional::stream);
+    }
+}
