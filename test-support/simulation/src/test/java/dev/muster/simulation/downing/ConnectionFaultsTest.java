@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates TCP connections that are reset, back off and die singly. */
 class ConnectionFaultsTest {
@@ -57,6 +58,16 @@ class ConnectionFaultsTest {
     @Tag("chaos")
     void no_node_stops_after_any_outage_shorter_than_give_up_after(TimingProfile profile) {
         assertThat(sweepOutages(profile, 40, 25)).isEmpty();
+    }
+
+    /** In these seeds, a majority reconnects before the other nodes, whose next SYN is up to 2 s away. */
+    @ParameterizedTest
+    @ValueSource(longs = {7, 11})
+    void the_first_nodes_to_reconnect_after_an_outage_do_not_down_the_last(long seed) {
+        long outageNanos = Duration.ofMillis(3_500).toNanos();
+        ConnectionFaultsRun localRun = new ConnectionFaultsRun(seed, TimingProfile.LOCAL, Set.of());
+
+        assertThat(localRun.run(run -> run.cutAllLinks(outageNanos))).isEmpty();
     }
 
     @Test
