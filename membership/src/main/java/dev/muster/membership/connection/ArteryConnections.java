@@ -1,8 +1,8 @@
 package dev.muster.membership.connection;
 
-import java.util.Objects;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.remote.artery.Association;
 import org.apache.pekko.stream.SharedKillSwitch;
@@ -36,11 +36,13 @@ final class ArteryConnections {
             field.setAccessible(true);
             setStopReason.setAccessible(true);
             var streams = (AtomicReference<Map<Object, Association.OutboundStreamMatValues>>) field.get(association);
-            Option<Association.OutboundStreamMatValues> stream = Objects.requireNonNull(streams.get()).get(Association.OrdinaryQueueIndex());
+            Option<Association.OutboundStreamMatValues> stream =
+                    Objects.requireNonNull(streams.get()).get(Association.OrdinaryQueueIndex());
             if (stream.isEmpty()) {
                 return null;
             }
-            setStopReason.invoke(association, Association.OrdinaryQueueIndex(), Association.OutboundStreamStopIdleSignal$.MODULE$);
+            setStopReason.invoke(
+                    association, Association.OrdinaryQueueIndex(), Association.OutboundStreamStopIdleSignal$.MODULE$);
             return stream.get().streamKillSwitch();
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException("Unsupported Pekko version: cannot close Artery's message stream", failure);

@@ -49,6 +49,8 @@ final class DowningCandidates {
     private final SortedMap<NodeId, Long> candidateSinceNanos = new TreeMap<>();
     private long lastUpdateNanos;
     private long lateUntilNanos;
+    /** After an outage, connections return one by one, and the first quorum must not down those that come last. */
+    private long reconnectingUntilNanos;
 
     DowningCandidates(
             NodeId self,
@@ -61,6 +63,7 @@ final class DowningCandidates {
         this.leaseNanos = settings.lease().toNanos();
         this.lastUpdateNanos = nowNanos;
         this.lateUntilNanos = nowNanos;
+        this.reconnectingUntilNanos = nowNanos;
         this.turnDelayNanos = settings.renewInterval().toNanos();
         this.deadMembers = deadMembers;
         this.disabledRules = disabledRules;
@@ -148,9 +151,14 @@ final class DowningCandidates {
                 candidates.put(node, deadMembers.isExitReported(node) ? Claim.Kind.EXIT_REPORTED : Claim.Kind.DEAD);
             }
         }
+        if (judgement.isLost()) {
+            reconnectingUntilNanos = nowNanos + LEASES_AFTER_LATENESS * leaseNanos;
+        }
         boolean isStable = unreachableTimer.isStable(nowNanos) && brokenLinkTimer.isStable(nowNanos);
         // Planted bug (simulation only): with the rule disabled, members are claimed as soon as they are unreachable.
-        if ((isStable || disabledRules.contains(DowningRule.STABLE_PERIOD)) && !isLate(nowNanos)) {
+        if ((isStable || disabledRules.contains(DowningRule.STABLE_PERIOD))
+                && !isLate(nowNanos)
+                && nowNanos - reconnectingUntilNanos >= 0) {
             judgement.victims().forEach(node -> candidates.putIfAbsent(node, Claim.Kind.UNREACHABLE));
         }
         return candidates;
