@@ -172,8 +172,9 @@ final class CoordinatorActor extends DDataShardCoordinator {
                         HandOffWorker.class,
                         () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
                 .withDispatcher(context().props().dispatcher());
-        rebalanceInProgress_$eq(scala.collection.immutable.Map.from(
-                rebalanceInProgress().updated(shard, asScala(Set.<ActorRef>of()).<ActorRef>toSet())));
+        var waitingRegions = new HashMap<>(asJava(rebalanceInProgress()));
+        waitingRegions.put(shard, asScala(Set.<ActorRef>of()).toSet());
+        rebalanceInProgress_$eq(scala.collection.immutable.Map.from(asScala(waitingRegions)));
         rebalanceWorkers_$eq(rebalanceWorkers().incl(context().actorOf(worker)).toSet());
     }
 
