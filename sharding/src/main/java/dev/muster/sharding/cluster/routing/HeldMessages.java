@@ -53,7 +53,7 @@ final class HeldMessages {
         }
         unsentBytes += bytes;
         budget.charge(MemoryUse.UNSENT_REQUESTS, bytes);
-        delivery.replyTo().markWaiting();
+        delivery.markWaiting();
         return unsent.add(delivery);
     }
 

@@ -79,7 +79,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
          * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
          */
         default void deliverHeld(RequestDelivery delivery) {
-            if (delivery.replyTo().tryEndWaiting()) {
+            if (delivery.tryEndWaiting()) {
                 deliver(delivery);
             }
         }

@@ -221,7 +221,7 @@ public final class OutboundStream implements Runnable {
      */
     void enqueue(StreamItem item) {
         if (item instanceof StreamItem.Request request) {
-            request.delivery().replyTo().markWaiting();
+            request.delivery().markWaiting();
         }
         unsent.add(item);
         queue.add(item);
@@ -527,8 +527,7 @@ public final class OutboundStream implements Runnable {
 
     /** Removes an ask and returns false if it has just expired, because its caller relies on its not being sent. */
     private boolean tryEndWaiting(StreamItem item) {
-        if (item instanceof StreamItem.Request request
-                && !request.delivery().replyTo().tryEndWaiting()) {
+        if (item instanceof StreamItem.Request request && !request.delivery().tryEndWaiting()) {
             unsent.remove(item);
             return false;
         }

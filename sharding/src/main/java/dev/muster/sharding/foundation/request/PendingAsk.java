@@ -64,7 +64,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     private volatile @Nullable Rejection rejection;
 
-    /** What follows the request's wait on this node, or null if it is not waiting. See {@link #markWaiting}. */
+    /** What follows the request's wait on this node, or null if it is not waiting. */
     private volatile @Nullable Sequel waitSequel;
 
     /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
@@ -356,13 +356,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         return isDone() && callerRemainingMillis() == 0;
     }
 
-    @Override
-    public void markWaiting() {
+    void markWaiting() {
         WAIT.compareAndSet(this, null, Sequel.UNDECIDED);
     }
 
-    @Override
-    public boolean tryEndWaiting() {
+    boolean tryEndWaiting() {
         return WAIT.compareAndSet(this, Sequel.UNDECIDED, null) || waitSequel == null;
     }
 

@@ -15,14 +15,6 @@ public interface ReplyTo {
      */
     long correlationId();
 
-    /** Records that the request waits on its sender's node, so that it has had no effect if it expires there. */
-    default void markWaiting() {}
-
-    /** Ends that wait before the request is passed on. Returns false if it has expired, and must be discarded. */
-    default boolean tryEndWaiting() {
-        return true;
-    }
-
     /** Records that the request has been sent to another node. */
     void markSentTo(NodeId node);
 

@@ -136,4 +136,16 @@ public record RequestDelivery(
     public String label() {
         return entityType + " [" + entityId + "]";
     }
+
+    /** Records that the request waits on its sender's node, so that it has had no effect if it expires there. */
+    public void markWaiting() {
+        if (replyTo instanceof PendingAsk<?> ask) {
+            ask.markWaiting();
+        }
+    }
+
+    /** Ends that wait before the request is passed on. Returns false if it has expired, and must be discarded. */
+    public boolean tryEndWaiting() {
+        return !(replyTo instanceof PendingAsk<?> ask) || ask.tryEndWaiting();
+    }
 }
