@@ -7,6 +7,7 @@ import dev.muster.membership.wire.ControlFrame;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ActorRef;
@@ -44,6 +45,7 @@ public final class ConnectionMonitor implements Extension {
     private final LongAdder lateMessages = new LongAdder();
     private volatile @Nullable ArteryTransport artery;
     private volatile long selfUid;
+    private volatile Duration lease = Duration.ZERO;
 
     private ConnectionMonitor(ExtendedActorSystem system) {
         this.system = system;
@@ -54,12 +56,13 @@ public final class ConnectionMonitor implements Extension {
     }
 
     /** Starts monitoring, if the actor system uses Artery. Must be called at most once. */
-    public void start(Duration lease) {
+    public void start(Duration nodeLease) {
         if (system.provider() instanceof RemoteActorRefProvider provider
                 && provider.transport() instanceof ArteryTransport transport) {
             selfUid = transport.localAddress().uid();
+            lease = nodeLease;
             artery = transport;
-            Duration interval = ConnectionProgress.tickInterval(lease);
+            Duration interval = ConnectionProgress.TICK;
             // If Artery's threads are starved, the ticks wait too.
             String dispatcher = transport.settings().Advanced().Dispatcher();
             system.scheduler()
@@ -113,11 +116,16 @@ public final class ConnectionMonitor implements Extension {
         PeerConnections known = peersByUid.get(peer.uid());
         return known != null || state.isQuarantined()
                 ? known
-                : peersByUid.computeIfAbsent(peer.uid(), uid -> new PeerConnections(peer));
+                : peersByUid.computeIfAbsent(peer.uid(), uid -> new PeerConnections(peer, lease));
+    }
+
+    /** Answers once this node can receive messages, so that a slow deserializer is not taken for a dead connection. */
+    void answer(PeerConnections peer, Connection connection) {
+        ArteryConnections.whenReceiving(Objects.requireNonNull(artery), () -> send(peer, connection, ANSWER));
     }
 
     /** Sends a frame on one of the connections. Only an actor selection puts it on the control connection. */
-    void send(PeerConnections peer, Connection connection, ControlFrame frame) {
+    private void send(PeerConnections peer, Connection connection, ControlFrame frame) {
         String path = peer.peer.address() + NOBODY;
         if (connection.isControl) {
             system.actorSelection(path).tell(frame, ActorRef.noSender());
@@ -134,12 +142,15 @@ public final class ConnectionMonitor implements Extension {
                         || association.associationState().isQuarantined()
                         || peerOf(association) != peer) {
                     peersByUid.remove(peer.peer.uid());
-                } else if (peer.stampsReceived.get() != 0) {
-                    int stamps = peer.stampsReceived.get();
-                    boolean isHeard = stamps != peer.stampsAtLastTick;
-                    peer.stampsAtLastTick = stamps;
-                    check(peer, peer.control, association, isHeard);
-                    check(peer, peer.messages, association, isHeard);
+                } else if (peer.sendsStamps) {
+                    Object control = ArteryConnections.controlConnectionOf(association);
+                    if (control != null && !control.equals(peer.lastControlConnection)) {
+                        peer.lastControlConnection = control;
+                        peer.control.progress.onConnecting(peer.control.sent.get());
+                    }
+                    boolean hasAnswered = peer.hasAnswered.getAndSet(false);
+                    check(peer, peer.control, association, hasAnswered);
+                    check(peer, peer.messages, association, hasAnswered);
                 }
             } catch (RuntimeException failure) { // It would cancel the timer.
                 if (!transport.isShutdown()) {
@@ -149,10 +160,11 @@ public final class ConnectionMonitor implements Extension {
         }
     }
 
-    private void check(PeerConnections peer, Connection connection, Association association, boolean isHeard) {
+    private void check(PeerConnections peer, Connection connection, Association association, boolean hasAnswered) {
         int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
-        switch (connection.progress.tick(
-                connection.sent.get(), acknowledged, connection.maxBytes.getAndSet(0), isHeard)) {
+        int sent = connection.sent.get();
+        boolean areNodesReady = hasAnswered && !connection.isSerializing;
+        switch (connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady)) {
             case NONE -> {}
             case REQUEST -> send(peer, connection, REQUEST);
             case REQUEST_ON_BOTH -> {
@@ -164,10 +176,11 @@ public final class ConnectionMonitor implements Extension {
                 ArteryConnections.abort(association, connection.isControl);
                 replacements.increment();
                 connection.isReportPending = true;
+                connection.sentWhenReplaced = sent;
             }
         }
         // A peer that is never heard from again has failed, which the failure detector reports.
-        if (connection.isReportPending && isHeard) {
+        if (connection.isReportPending && (hasAnswered || acknowledged - connection.sentWhenReplaced >= 0)) {
             connection.isReportPending = false;
             LOG.warn(
                     "Replaced the {} connection to [{}], because it had stopped delivering. If this recurs, check that"

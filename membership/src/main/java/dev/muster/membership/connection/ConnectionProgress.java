@@ -8,30 +8,35 @@ import java.time.Duration;
  * more of the messages that were sent on it.
  *
  * <p>Acknowledgments ride on the peer's own messages, so a healthy connection in use costs nothing. If they stop, the
- * sender requests one on every tick, and replaces the connection when enough requests have gone unanswered. Time is
+ * sender requests one on every tick, and replaces the connection when enough requests have brought no progress. Time is
  * counted in ticks, so that a pause of this node is not held against the connection.
  *
  * <p>The control connection is replaced whatever the reason, because its messages are all repeated. The message
  * connection also carries those of the application's own actors, which would be lost. Its requests therefore count only
- * while the peer is being heard from: a paused peer keeps that connection, and after an outage it is replaced second.
+ * while both nodes are ready to use it: it survives a pause or a slow serializer, and after an outage it is replaced
+ * second.
  *
  * <p>Not thread safe.
  */
 @Pure
 public final class ConnectionProgress {
-    private static final Duration MIN_TICK = Duration.ofMillis(250);
-    private static final int TICKS_PER_LEASE = 12;
+    public static final Duration TICK = Duration.ofMillis(250);
 
     private static final int TICKS_BEFORE_REQUEST = 3;
     /** The last message of an exchange is usually acknowledged by the next exchange, and nobody is waiting for that. */
     private static final int IDLE_TICKS_BEFORE_REQUEST = 12;
 
-    private static final int UNANSWERED_REQUESTS = 4;
-    /** Each replacement doubles the wait, because the network or a machine may only be slow. */
-    private static final int MAX_DOUBLINGS = 2;
-    /** The doubling ends after this many ticks without a repeated request. */
+    private static final int MIN_REQUESTS = 4;
+    /** A node that leaves waits only five seconds for the messages of its hand-offs, however long the lease is. */
+    private static final int MAX_MESSAGE_CONNECTION_REQUESTS = 8;
+    /**
+     * The further requests for a connection that is being opened or was recently replaced. On a busy machine, each
+     * replacement would otherwise interrupt a TLS handshake and add another.
+     */
+    private static final int PATIENT_REQUESTS = 12;
+    /** A replacement is no longer recent after this many ticks without a repeated request. */
     private static final int CALM_TICKS = 40;
-    /** A message is acknowledged only as a whole, so each of this many bytes in the largest one adds a tick. */
+    /** A message is acknowledged only as a whole, so each of this many bytes in the largest one adds a request. */
     private static final int MIN_BYTES_PER_TICK = 8 << 10;
 
     /** What to do about the connection. */
@@ -45,6 +50,7 @@ public final class ConnectionProgress {
     }
 
     private final boolean isControl;
+    private final long usualRequests;
     private int acknowledged;
     /** The messages up to this number were acknowledged, or were sent on a connection that has been replaced. */
     private int settled;
@@ -52,19 +58,27 @@ public final class ConnectionProgress {
     private int sentAtFirstTick;
     private int stalledTicks;
     private int requests;
-    private int replacements;
-    private int calmTicks;
     private int largestBytes;
     private int largestNumber;
 
-    public ConnectionProgress(boolean isControl) {
+    private boolean isConnecting;
+    /** The acknowledgment of this number shows that the latest attempt to connect has succeeded. */
+    private int sentWhenConnecting;
+
+    private int ticksUntilCalm;
+
+    /** Creates the state of a connection whose requests last a third of the node lease, within the limits above. */
+    public ConnectionProgress(boolean isControl, Duration lease) {
         this.isControl = isControl;
+        long share = Math.max(MIN_REQUESTS, lease.dividedBy(TICK) / 3);
+        this.usualRequests = isControl ? share : Math.min(share, MAX_MESSAGE_CONNECTION_REQUESTS);
     }
 
-    /** Returns the tick interval with which a connection is replaced after little more than half a node lease. */
-    public static Duration tickInterval(Duration lease) {
-        Duration share = lease.dividedBy(TICKS_PER_LEASE);
-        return share.compareTo(MIN_TICK) < 0 ? MIN_TICK : share;
+    /** Notes that a new connection is being opened, for example after a reset. */
+    public void onConnecting(int sent) {
+        isConnecting = true;
+        sentWhenConnecting = sent;
+        requests = Math.min(requests, 1);
     }
 
     /**
@@ -73,16 +87,17 @@ public final class ConnectionProgress {
      * @param sent the number of the last message that was sent
      * @param latestAcknowledged the highest number that the peer has received
      * @param maxBytes the size of the largest message since the previous tick
-     * @param isPeerHeard whether anything has arrived from the peer since the previous tick, on either connection
+     * @param areNodesReady whether the peer has answered a request since the previous tick, and neither node is stuck
+     *     in a serializer
      */
-    public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean isPeerHeard) {
+    public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady) {
         if (latestAcknowledged != acknowledged) {
             acknowledged = latestAcknowledged;
             restartWait(acknowledged - settled > 0 ? acknowledged : settled);
         }
-        calmTicks = requests > 1 ? 0 : Math.min(calmTicks + 1, CALM_TICKS);
-        if (calmTicks == CALM_TICKS) {
-            replacements = 0;
+        isConnecting &= acknowledged - sentWhenConnecting < 0;
+        if (ticksUntilCalm > 0) {
+            ticksUntilCalm = requests > 1 ? CALM_TICKS : ticksUntilCalm - 1;
         }
         if (maxBytes > largestBytes / 2) {
             largestBytes = Math.max(largestBytes, maxBytes);
@@ -98,15 +113,17 @@ public final class ConnectionProgress {
         if (stalledTicks < (sent == sentAtFirstTick ? IDLE_TICKS_BEFORE_REQUEST : TICKS_BEFORE_REQUEST)) {
             return Action.NONE;
         }
-        int limit = (UNANSWERED_REQUESTS << Math.min(replacements, MAX_DOUBLINGS)) + largestBytes / MIN_BYTES_PER_TICK;
         if (requests == 0) {
             requests++;
             return Action.REQUEST;
         }
-        if (!(isControl || isPeerHeard) || requests++ < limit) {
+        long limit = usualRequests
+                + (isConnecting || ticksUntilCalm > 0 ? PATIENT_REQUESTS : 0)
+                + largestBytes / MIN_BYTES_PER_TICK;
+        if (!(isControl || areNodesReady) || requests++ < limit) {
             return Action.REQUEST_ON_BOTH;
         }
-        replacements++;
+        ticksUntilCalm = CALM_TICKS;
         restartWait(sent);
         return Action.REPLACE;
     }

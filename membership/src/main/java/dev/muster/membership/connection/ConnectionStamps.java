@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds a stamp to the metadata of every message between actors, and reads those of the peers. A node without this
- * instrument skips them. The stamp has 23 bytes:
+ * instrument skips them. The stamp has 27 bytes:
  *
  * <pre>
- * sender's uid (8) | flags (1) | generation (2) | number (4) | highest numbers received: control (4), messages (4)
+ * sender's uid (8) | half of the receiver's uid (4) | flags (1) | generation (2) | number (4)
+ *     | highest numbers received: control (4), messages (4)
  * </pre>
  *
  * <p>Each replacement of the message connection begins a new generation. A proxy may still deliver what it has buffered
@@ -33,6 +34,7 @@ public final class ConnectionStamps extends RemoteInstrument {
     private static final byte IDENTIFIER = 27;
     private static final int CONTROL_FLAG = 1;
     private static final int REQUEST_FLAG = 2;
+    private static final int ANSWER_FLAG = 4;
 
     private final ConnectionMonitor monitor;
     /** The connection of the message that is being written. */
@@ -80,12 +82,15 @@ public final class ConnectionStamps extends RemoteInstrument {
         Object content = message instanceof ActorSelectionMessage selection ? selection.msg() : message;
         Connection connection = peer.connection(remote.cachedSendQueueIndex() == Association.ControlQueueIndex()
                 || (message instanceof ActorSelectionMessage && content instanceof PriorityMessage));
-        boolean isRequest = content == ConnectionMonitor.REQUEST;
-        boolean isNumbered = !isRequest && content != ConnectionMonitor.ANSWER;
+        int kind = content == ConnectionMonitor.REQUEST
+                ? REQUEST_FLAG
+                : content == ConnectionMonitor.ANSWER ? ANSWER_FLAG : 0;
+        connection.isSerializing = true;
         buffer.putLong(monitor.selfUid())
-                .put((byte) ((connection.isControl ? CONTROL_FLAG : 0) | (isRequest ? REQUEST_FLAG : 0)))
+                .putInt((int) peer.peer.uid())
+                .put((byte) (kind | (connection.isControl ? CONTROL_FLAG : 0)))
                 .putShort((short) generation)
-                .putInt(isNumbered ? connection.sent.incrementAndGet() : connection.sent.get())
+                .putInt(kind == 0 ? connection.sent.incrementAndGet() : connection.sent.get())
                 .putInt(peer.control.received.get())
                 .putInt(peer.messages.received.get());
         stamped = connection;
@@ -95,6 +100,7 @@ public final class ConnectionStamps extends RemoteInstrument {
     public void remoteMessageSent(
             @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {
         if (stamped != null) {
+            stamped.isSerializing = false;
             PeerConnections.raise(stamped.maxBytes, size);
         }
     }
@@ -103,7 +109,8 @@ public final class ConnectionStamps extends RemoteInstrument {
     public void remoteReadMetadata(
             @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, ByteBuffer buffer) {
         PeerConnections peer = monitor.peerWithUid(buffer.getLong());
-        if (peer == null) {
+        // The numbers of a message that was meant for an earlier process at this address mean nothing to this one.
+        if (peer == null || buffer.getInt() != (int) monitor.selfUid()) {
             return;
         }
         int flags = buffer.get();
@@ -119,9 +126,13 @@ public final class ConnectionStamps extends RemoteInstrument {
         PeerConnections.raise(connection.received, buffer.getInt());
         peer.control.onAcknowledged(buffer.getInt());
         peer.messages.onAcknowledged(buffer.getInt());
-        peer.stampsReceived.incrementAndGet();
-        if ((flags & REQUEST_FLAG) != 0) {
-            monitor.send(peer, connection, ConnectionMonitor.ANSWER);
+        if (!peer.sendsStamps) {
+            peer.sendsStamps = true;
+        }
+        if ((flags & ANSWER_FLAG) != 0) {
+            peer.hasAnswered.set(true);
+        } else if ((flags & REQUEST_FLAG) != 0) {
+            monitor.answer(peer, connection);
         }
     }
 

@@ -1,19 +1,24 @@
 package dev.muster.membership.connection;
 
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.remote.UniqueAddress;
+import org.jspecify.annotations.Nullable;
 
 /** The message numbers of the connections between this node and one peer process. Thread safe. */
 final class PeerConnections {
     final UniqueAddress peer;
-    final Connection control = new Connection(true);
-    final Connection messages = new Connection(false);
+    final Connection control;
+    final Connection messages;
 
-    /** Counts the peer's stamps. A peer that sends none, such as an earlier release, acknowledges nothing. */
-    final AtomicInteger stampsReceived = new AtomicInteger();
-
-    /** Their number at the monitor's last tick. Confined to that tick. */
-    int stampsAtLastTick;
+    /** A peer that sends no stamps, such as an earlier release, acknowledges nothing. */
+    volatile boolean sendsStamps;
+    /** Whether the peer has answered a request since the monitor's last tick. */
+    final AtomicBoolean hasAnswered = new AtomicBoolean();
+    /** The control connection at the monitor's last tick. Confined to that tick. */
+    @Nullable
+    Object lastControlConnection;
 
     /** The two connections of one kind: that to the peer, and that from it. */
     static final class Connection {
@@ -28,17 +33,22 @@ final class PeerConnections {
         /** The size of the largest message since the monitor's last tick. */
         final AtomicInteger maxBytes = new AtomicInteger();
 
+        /** Whether Artery is between a stamp and the end of its message. */
+        volatile boolean isSerializing;
+
         /** Confined to the monitor's tick. */
         final ConnectionProgress progress;
         /** Whether a replacement has not been logged yet. Confined to the monitor's tick. */
         boolean isReportPending;
+        /** Confined to the monitor's tick. */
+        int sentWhenReplaced;
 
-        private Connection(boolean isControl) {
+        private Connection(boolean isControl, Duration lease) {
             this.isControl = isControl;
-            this.progress = new ConnectionProgress(isControl);
+            this.progress = new ConnectionProgress(isControl, lease);
         }
 
-        /** Ignores a number that was never sent, which was meant for an earlier process at this address. */
+        /** Ignores a number that was never sent. */
         void onAcknowledged(int number) {
             if (sent.get() - number >= 0) {
                 raise(acknowledged, number);
@@ -46,7 +56,9 @@ final class PeerConnections {
         }
     }
 
-    PeerConnections(UniqueAddress peer) {
+    PeerConnections(UniqueAddress peer, Duration lease) {
+        this.control = new Connection(true, lease);
+        this.messages = new Connection(false, lease);
         this.peer = peer;
     }
 

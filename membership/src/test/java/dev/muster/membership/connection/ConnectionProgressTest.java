@@ -11,10 +11,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionProgressTest {
+    private static final Duration LEASE = Duration.ofSeconds(3);
     private static final int SMALL = 100;
 
-    private final ConnectionProgress control = new ConnectionProgress(true);
-    private final ConnectionProgress messages = new ConnectionProgress(false);
+    private final ConnectionProgress control = new ConnectionProgress(true, LEASE);
+    private final ConnectionProgress messages = new ConnectionProgress(false, LEASE);
 
     @Test
     void a_connection_whose_acknowledgments_keep_coming_costs_nothing_however_far_they_lag() {
@@ -51,20 +52,20 @@ class ConnectionProgressTest {
     }
 
     @Test
-    void replacements_that_do_not_help_slow_down_to_a_limit() {
-        List<Action> actions = run(75, tick -> control.tick(tick, 0, SMALL, false));
+    void further_replacements_wait_longer() {
+        List<Action> actions = run(64, tick -> control.tick(tick, 0, SMALL, false));
 
-        assertThat(IntStream.rangeClosed(1, 75).filter(tick -> actions.get(tick - 1) == Action.REPLACE))
-                .containsExactly(7, 18, 37, 56, 75);
+        assertThat(IntStream.rangeClosed(1, 64).filter(tick -> actions.get(tick - 1) == Action.REPLACE))
+                .containsExactly(7, 26, 45, 64);
     }
 
     @Test
     void the_longer_wait_outlasts_an_acknowledgment_and_ends_after_a_calm_time() {
         assertThat(run(7, tick -> control.tick(tick, 0, SMALL, false))).endsWith(Action.REPLACE);
 
-        assertThat(run(11, tick -> control.tick(8 + tick, 8, SMALL, false))).endsWith(Action.REPLACE);
-        run(40, tick -> control.tick(20, 20, 0, true));
-        assertThat(run(7, tick -> control.tick(20 + tick, 20, SMALL, false))).endsWith(Action.REPLACE);
+        assertThat(run(19, tick -> control.tick(8 + tick, 8, SMALL, false))).endsWith(Action.REPLACE);
+        run(41, tick -> control.tick(30, 30, 0, true));
+        assertThat(run(7, tick -> control.tick(30 + tick, 30, SMALL, false))).endsWith(Action.REPLACE);
     }
 
     @Test
@@ -86,9 +87,22 @@ class ConnectionProgressTest {
     }
 
     @Test
-    void a_longer_lease_makes_the_ticks_longer_but_a_shorter_one_does_not_make_them_shorter() {
-        assertThat(ConnectionProgress.tickInterval(Duration.ofSeconds(12))).hasSeconds(1);
-        assertThat(ConnectionProgress.tickInterval(Duration.ofMillis(100))).hasMillis(250);
+    void a_connection_that_is_being_opened_gets_more_time_until_it_has_delivered() {
+        control.onConnecting(1);
+
+        assertThat(run(18, tick -> control.tick(tick, 0, SMALL, false))).doesNotContain(Action.REPLACE);
+        assertThat(run(7, tick -> control.tick(18 + tick, 18, SMALL, false))).endsWith(Action.REPLACE);
+    }
+
+    @Test
+    void a_long_lease_lengthens_the_wait_but_hardly_that_of_the_message_connection() {
+        ConnectionProgress slowControl = new ConnectionProgress(true, Duration.ofSeconds(30));
+        ConnectionProgress slowMessages = new ConnectionProgress(false, Duration.ofSeconds(30));
+
+        assertThat(run(50, tick -> slowControl.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
+                .isEqualTo(42);
+        assertThat(run(50, tick -> slowMessages.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
+                .isEqualTo(10);
     }
 
     private static List<Action> run(int ticks, IntFunction<Action> tick) {

@@ -69,6 +69,8 @@ class ControlStreamTest {
             assertThat(droppedOf(BURST, user, message, dropped)).isPositive();
             slow.expectNoMessage(Duration.ofMillis(1));
             assertHealthy(cluster, troubles);
+            assertThat(SwimExtension.get(sender).metrics().count("connections-replaced"))
+                    .isZero();
         } finally {
             message.readable().countDown();
         }

@@ -134,6 +134,12 @@ final class GracefulLeave {
 
     private void completeWhenSent(CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos) {
         if ((answers.isDone() && !hasDeliverableRequests()) || System.nanoTime() - deadlineNanos >= 0) {
+            List<NodeId> unconfirmed = findUnconfirmedReceivers();
+            if (!unconfirmed.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
+                LOG.warn(
+                        "This node stops although {} have not acknowledged all its messages, which may be lost. Check the network to these nodes",
+                        unconfirmed);
+            }
             lastStreams = isHandingOff ? otherMembers().map(node::streamsTo).toList() : List.of();
             sent.complete(Done.done());
         } else {
@@ -146,13 +152,21 @@ final class GracefulLeave {
     }
 
     private boolean hasDeliverableRequests() {
-        return isHandingOff
-                && node.lease().isValid()
-                && (node.regions().stream()
+        return !findUnconfirmedReceivers().isEmpty()
+                || (isHandingOff
+                        && node.lease().isValid()
+                        && node.regions().stream()
                                 .anyMatch(region -> region.heldMessageCount() > 0
-                                        && hasNextOwner(region.typeContext().typeName()))
-                        || stayingMembers().stream()
-                                .anyMatch(other -> !node.streamsTo(other).isDelivered()));
+                                        && hasNextOwner(region.typeContext().typeName())));
+    }
+
+    private List<NodeId> findUnconfirmedReceivers() {
+        return isHandingOff && node.lease().isValid()
+                ? stayingMembers().stream()
+                        .filter(other -> !node.streamsTo(other).isDelivered())
+                        .sorted()
+                        .toList()
+                : List.of();
     }
 
     private long countUndelivered() {

@@ -20,6 +20,7 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -64,6 +65,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     @GuardedBy("this")
     private long heldSinceNanos;
+
+    /** The target that the route was last opened to, even if it has been closed since. */
+    @GuardedBy("this")
+    private @Nullable Target lastOpened;
 
     private volatile long handOffStartNanos = NO_HAND_OFF;
     private volatile List<NodeId> unflushedSenders = List.of();
@@ -219,11 +224,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         ShardReleased released = new ShardReleased(
                 delivery.entityType(), shard.number(), region.node().self(), epoch);
         region.node().controlActorOf(from).tell(released, ActorRef.noSender());
-        String text = delivery.label() + " moved to another node before it received this request; nothing was done";
-        if (delivery.replyTo().isOneWay()) {
-            region.tellRetrier().recordDropped(text);
-        }
-        delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+        refuse(delivery, delivery.label() + " moved to another node before it received this request; nothing was done");
         return Admission.ACCEPTED;
     }
 
@@ -252,6 +253,26 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         applyOutputs(route.onMessageHeld(System.nanoTime()));
     }
 
+    /** Holds a request that had not been sent when its node was removed, unless later ones have gone elsewhere. */
+    void onUnsentRequest(NodeId removed, long epoch, RequestDelivery delivery) {
+        synchronized (this) {
+            if (lastOpened instanceof RemoteTarget last && last.owner().equals(removed)) {
+                takeBack(removed, epoch, delivery);
+                return;
+            }
+        }
+        String text = delivery.label() + " was on " + removed.address()
+                + ", which left the cluster before this request was sent; nothing was done";
+        EntityThreads.of(region.node().system()).executor().execute(() -> refuse(delivery, text));
+    }
+
+    private void refuse(RequestDelivery delivery, String text) {
+        if (delivery.replyTo().isOneWay()) {
+            region.tellRetrier().recordDropped(text);
+        }
+        delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+    }
+
     /** Passes a sender's confirmation that it has its requests back to the owner actor. */
     void onHandBackConfirmed(NodeId from, int stream, long epoch) {
         ShardHost stopping = stoppingHost;
@@ -262,17 +283,21 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /**
      * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
-     * stopped since, or if the node has lost its lease.
+     * stopped since, or if the node has lost its lease. So is any reply while requests to the former owner wait for its
+     * removal, because they would be overtaken. The request is then repeated.
      */
-    void onShardLocated(ShardLocated located) {
-        updateRoute(() -> {
-            ShardHost localHost = host;
-            boolean isStale = located.owner().equals(region.node().self())
-                    && (localHost == null
-                            || localHost.epoch() != located.epoch()
-                            || region.node().hasLostLease());
-            return isStale ? List.of() : route.onShardLocated(located.attempt(), located.owner(), located.epoch());
-        });
+    synchronized void onShardLocated(ShardLocated located) {
+        ShardHost localHost = host;
+        boolean isStale = located.owner().equals(region.node().self())
+                && (localHost == null
+                        || localHost.epoch() != located.epoch()
+                        || region.node().hasLostLease());
+        boolean wouldOvertake = lastOpened instanceof RemoteTarget last
+                && !last.owner().equals(located.owner())
+                && last.streams().isHoldingBack();
+        if (!isStale && !wouldOvertake) {
+            applyOutputs(route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
+        }
     }
 
     void onDrainRequest(DrainShard request) {
@@ -471,12 +496,13 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     @Override
-    public void openRoute(RouteOutput.Open output) {
+    public synchronized void openRoute(RouteOutput.Open output) {
         Target next = output.owner().equals(region.node().self())
                 ? localTarget
                 : new RemoteTarget(this, region.node().streamsTo(output.owner()), output.owner(), output.epoch());
         heldMessages.drainTo(next::deliverHeld);
         target = next;
+        lastOpened = next;
     }
 
     @Override

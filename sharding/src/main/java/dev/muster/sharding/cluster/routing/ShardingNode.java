@@ -479,7 +479,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     public void onUnsentRequest(NodeId node, StreamItem.Request request) {
         gracefulLeave.onRequestTakenBack();
         router(request.delivery().entityType(), request.shard())
-                .ifPresent(router -> router.takeBack(node, request.epoch(), request.delivery()));
+                .ifPresent(router -> router.onUnsentRequest(node, request.epoch(), request.delivery()));
     }
 
     @Override

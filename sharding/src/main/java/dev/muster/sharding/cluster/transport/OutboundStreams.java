@@ -69,6 +69,11 @@ public final class OutboundStreams {
         return queuedCount() == 0 && !(hasAnswered && isAwaitingCredit());
     }
 
+    /** Returns whether items are waiting because the node is silent. */
+    public boolean isHoldingBack() {
+        return isSilent && queuedCount() > 0;
+    }
+
     /** Returns the stream with the given number, from 0 to 3. */
     OutboundStream streamAt(int number) {
         return streams.get(number);

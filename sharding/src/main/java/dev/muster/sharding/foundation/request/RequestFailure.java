@@ -1,9 +1,11 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +46,26 @@ public record RequestFailure(
         if (last.outcome() != RequestOutcome.NOT_APPLIED || coversEarlierAttempts(last.reason())) {
             return last;
         }
+        if (last instanceof AskTimeout timeout) {
+            return withWait(timeout, timeout.timeout(), RequestOutcome.UNKNOWN);
+        }
         return EntityException.of(
                 last.reason(),
                 RequestOutcome.UNKNOWN,
                 "The outcome is unknown, because the handler ran for an earlier attempt. The last attempt failed: "
                         + last.getMessage());
+    }
+
+    /** Returns a copy of a timeout with another duration and outcome. */
+    static AskTimeout withWait(AskTimeout last, Duration waited, RequestOutcome outcome) {
+        return new AskTimeout(
+                new AskTimeout.Circumstances(
+                        last.entity(),
+                        last.request(),
+                        waited,
+                        last.shard(),
+                        last.owner().orElse(null),
+                        last.progress()),
+                outcome);
     }
 }

@@ -174,15 +174,7 @@ public final class RetryingAsk<R> {
             return failure;
         }
         long waitedNanos = Math.min(asks.platform().nanoTime() - startNanos, deadlineNanos - startNanos);
-        return new AskTimeout(
-                new AskTimeout.Circumstances(
-                        last.entity(),
-                        last.request(),
-                        Duration.ofNanos(waitedNanos),
-                        last.shard(),
-                        last.owner().orElse(null),
-                        last.progress()),
-                last.outcome());
+        return RequestFailure.withWait(last, Duration.ofNanos(waitedNanos), last.outcome());
     }
 
     private static boolean isAmbiguous(Throwable failure) {

@@ -228,6 +228,16 @@ class AskOutcomeTest {
                         failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
     }
 
+    @Test
+    void a_timeout_of_an_unsent_attempt_has_an_unknown_outcome_after_a_parked_one() {
+        AskTimeout neverSent = RequestFailure.withWait(newTimeout(), LONG, RequestOutcome.NOT_APPLIED);
+
+        assertThat(RequestFailure.afterParkedAttempt(neverSent))
+                .isInstanceOfSatisfying(
+                        AskTimeout.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+    }
+
     private static final class RecordingTarget implements AskTarget {
         private volatile boolean hasResent;
 

@@ -65,8 +65,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         this.disabledRules = disabledRules;
         this.onReplaced = onReplaced;
         this.random = world.network.newRandomStream("artery");
-        this.tickNanos =
-                ConnectionProgress.tickInterval(world.plan.settings().lease()).toNanos();
+        this.tickNanos = ConnectionProgress.TICK.toNanos();
         this.minBackoffNanos = (disabledRules.contains(Rule.QUICK_RECONNECT) ? 1_000 : 50) * MILLISECOND;
     }
 
@@ -125,7 +124,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         final OutboundStream control;
         final OutboundStream messages;
         boolean hasEverHeard;
-        boolean isHeard;
+        boolean hasAnswered;
 
         Association(SimulatedDowningNode from, SimulatedDowningNode to) {
             this.from = from;
@@ -151,7 +150,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                 messages.sentAtAnyProgress = messages.sent;
             }
             hasEverHeard = true;
-            isHeard = true;
+            hasAnswered |= message.kind() == Kind.ANSWER;
             if (message.kind() == Kind.REQUEST) {
                 stream.send(new Message(Kind.ANSWER, null));
             } else if (message.frame() != null) {
@@ -167,13 +166,13 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                 check(control);
                 check(messages);
             }
-            isHeard = false;
+            hasAnswered = false;
             runOn(from, tickNanos, this::tick);
         }
 
         private void check(OutboundStream stream) {
             int acknowledged = Math.max(stream.acknowledged, stream.sentAtAnyProgress);
-            switch (stream.progress.tick(stream.sent, acknowledged, 0, isHeard)) {
+            switch (stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered)) {
                 case NONE -> {}
                 case REQUEST -> stream.send(new Message(Kind.REQUEST, null));
                 case REQUEST_ON_BOTH -> {
@@ -213,7 +212,8 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             this.from = from;
             this.to = to;
             this.isControl = isControl;
-            this.progress = new ConnectionProgress(isControl);
+            this.progress =
+                    new ConnectionProgress(isControl, world.plan.settings().lease());
         }
 
         /** Resets the connection, unless it is dead and the reset therefore cannot arrive. */
@@ -249,6 +249,9 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         private void connect(Runnable firstMessage) {
             TcpConnectionModel attempt = new TcpConnectionModel(world, from, to, random);
             connection = attempt;
+            if (isControl) { // Production cannot observe the attempts of the message stream.
+                progress.onConnecting(sent);
+            }
             attempt.connect(
                     () -> {
                         attempt.write(firstMessage);
