@@ -52,6 +52,8 @@ final class ConnectionFaultsRun {
     private static final int DEGRADED_LEASES = 5;
     /** The time from the death of a connection to its replacement. */
     private static final int MAX_LEASES_UNTIL_REPLACED = 2;
+    /** Each of the two connections gets 3 s more if it has just been replaced, and they are replaced in turn. */
+    private static final long PATIENCE_NANOS = 6_000_000_000L;
     /** The time from the end of a fault until the cluster serves, if no node has to start. */
     private static final int MAX_LEASES_UNTIL_RECOVERED = 2;
 
@@ -178,7 +180,7 @@ final class ConnectionFaultsRun {
         stream.kill().ifPresent(connection -> {
             log(stream.isControl ? "dead-control" : "dead-message", stream);
             killedConnections.add(connection);
-            network.scheduleAt(network.nowNanos() + MAX_LEASES_UNTIL_REPLACED * leaseNanos, () -> {
+            network.scheduleAt(network.nowNanos() + MAX_LEASES_UNTIL_REPLACED * leaseNanos + PATIENCE_NANOS, () -> {
                 if (!connection.isClosed()) {
                     throw new DowningViolationException(stream + " is dead and has not been replaced");
                 }
