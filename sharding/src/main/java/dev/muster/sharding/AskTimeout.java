@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * first.
  *
  * <p>If the request was still waiting on the caller's node, the {@link #outcome()} is {@code NOT_APPLIED}. Otherwise it
- * is unknown: the request may have run, and may still run later. Then retry only if the request is safe to run twice, or
- * send it with an {@linkplain EntityRef#once(String) idempotency key}. The message names the entity, the request, the
+ * is unknown: the request may have run, and may still run later. Then retry only if the request is safe to run twice,
+ * or send it with an {@linkplain EntityRef#once(String) idempotency key}. The message names the entity, the request, the
  * shard, its owner and any known cause of the delay.
  */
 public final class AskTimeout extends EntityException {

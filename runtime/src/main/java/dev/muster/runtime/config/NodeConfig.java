@@ -128,9 +128,9 @@ public final class NodeConfig {
     }
 
     /**
-     * Keeps the stamps beside the application's own instruments, and reconnects quickly. Artery connects only when it has
-     * a message to send, so a peer that stays down costs at most one attempt per message. Artery terminates the actor
-     * system after a few restarts in a row, so the short backoff applies only where that limit can be lifted too.
+     * Keeps the stamps beside the application's own instruments, and reconnects quickly. Artery connects only when it
+     * has a message to send, so a peer that stays down costs at most one attempt per message. Artery terminates the
+     * actor system after a few restarts in a row, so the short backoff applies only if that limit can be lifted too.
      */
     private static Config withConnectionRecovery(Config config) {
         Set<String> instruments = new LinkedHashSet<>(config.getStringList(ARTERY + "instruments"));

@@ -96,7 +96,7 @@ final class HandOffCoordinator {
         return started.done;
     }
 
-    /** Sends and repeats the requests. It stops before an owner can have abandoned the hand-off, and would start over. */
+    /** Sends and repeats the requests, but not after the owners' timeout, when they would start over. */
     private synchronized void requestPendingShards(Round round) {
         if (currentRound != round
                 || System.nanoTime() - round.startNanos >= ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos()) {

@@ -110,7 +110,7 @@ public final class OutboundStream implements Runnable {
     private @Nullable StreamPosition roundEnd;
     /** Confined to the send task. */
     private long lastThrottleProbeNanos = System.nanoTime();
-    /** Completes when the unsent requests have been returned, and the asks sent to the removed node have been failed. */
+    /** Completes when the unsent requests have been returned, and the asks that were sent have been failed. */
     private final CompletableFuture<Void> removalReported = new CompletableFuture<>();
 
     /** Which messages are blocked waiting for credit. */

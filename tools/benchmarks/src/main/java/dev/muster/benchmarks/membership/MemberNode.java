@@ -24,7 +24,8 @@ public final class MemberNode {
             pekko.stdout-loglevel = OFF
             pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
             pekko.remote.artery.advanced.instruments = [
-              "dev.muster.membership.connection.ConnectionStamps", "dev.muster.benchmarks.membership.MembershipTrafficMeter"]
+              "dev.muster.membership.connection.ConnectionStamps",
+              "dev.muster.benchmarks.membership.MembershipTrafficMeter"]
             """);
 
     private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
