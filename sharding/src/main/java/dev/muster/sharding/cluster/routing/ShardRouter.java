@@ -70,6 +70,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     @GuardedBy("this")
     private @Nullable Target lastOpened;
 
+    /** Whether flush markers follow the last request to that target. */
+    @GuardedBy("this")
+    private boolean isLastFlushed;
+
     private volatile long handOffStartNanos = NO_HAND_OFF;
     private volatile List<NodeId> unflushedSenders = List.of();
 
@@ -283,8 +287,8 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /**
      * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
-     * stopped since, or if the node has lost its lease. So is any reply while requests to the former owner wait for its
-     * removal, because they would be overtaken. The request is then repeated.
+     * stopped since, or if the node has lost its lease. So is any reply while requests to the former owner have not
+     * been sent or returned, because they would be overtaken. The request is then repeated.
      */
     synchronized void onShardLocated(ShardLocated located) {
         ShardHost localHost = host;
@@ -292,12 +296,22 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 && (localHost == null
                         || localHost.epoch() != located.epoch()
                         || region.node().hasLostLease());
-        boolean wouldOvertake = lastOpened instanceof RemoteTarget last
-                && !last.owner().equals(located.owner())
-                && last.streams().isHoldingBack();
-        if (!isStale && !wouldOvertake) {
+        if (!isStale && !wouldOvertake(located.owner())) {
             applyOutputs(route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
         }
+    }
+
+    @GuardedBy("this")
+    private boolean wouldOvertake(NodeId nextOwner) {
+        if (!(lastOpened instanceof RemoteTarget last)
+                || last.owner().equals(nextOwner)
+                || last.streams().queuedCount() == 0) {
+            return false;
+        }
+        if (!isLastFlushed) { // Its drain request was lost.
+            flushStreams(new RouteOutput.Flush(last.owner(), last.epoch(), 0));
+        }
+        return last.streams().hasUnsentFlush(region.typeContext().typeName(), shard.number());
     }
 
     void onDrainRequest(DrainShard request) {
@@ -503,6 +517,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         heldMessages.drainTo(next::deliverHeld);
         target = next;
         lastOpened = next;
+        isLastFlushed = false;
     }
 
     @Override
@@ -514,7 +529,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     @Override
-    public void flushStreams(RouteOutput.Flush output) {
+    public synchronized void flushStreams(RouteOutput.Flush output) {
+        isLastFlushed |= lastOpened instanceof RemoteTarget last
+                && last.owner().equals(output.owner())
+                && last.epoch() == output.epoch();
         String type = region.typeContext().typeName();
         if (output.owner().equals(region.node().self())) {
             onFlushMarker(

@@ -10,6 +10,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -278,6 +279,10 @@ public final class OutboundStream implements Runnable {
         isClosed = true;
         schedule();
         return removalReported;
+    }
+
+    Collection<StreamItem.FlushMarker> unsentFlushes() {
+        return unsent.flushes();
     }
 
     /** Returns the number of items that have not been sent yet, including paused ones. */

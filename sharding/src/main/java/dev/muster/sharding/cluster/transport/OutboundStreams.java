@@ -69,9 +69,12 @@ public final class OutboundStreams {
         return queuedCount() == 0 && !(hasAnswered && isAwaitingCredit());
     }
 
-    /** Returns whether items are waiting because the node is silent. */
-    public boolean isHoldingBack() {
-        return isSilent && queuedCount() > 0;
+    /** Returns whether a flush marker of the shard has not been sent yet, and so possibly requests before it. */
+    public boolean hasUnsentFlush(String entityType, int shard) {
+        return streams.stream()
+                .flatMap(stream -> stream.unsentFlushes().stream())
+                .anyMatch(
+                        marker -> marker.shard() == shard && marker.entityType().equals(entityType));
     }
 
     /** Returns the stream with the given number, from 0 to 3. */

@@ -3,8 +3,10 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -35,6 +37,7 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
     /** The batches that are kept until they are acknowledged. The window bounds them, and they count as no items. */
     private final Account inFlight = new Account(MemoryUse.UNSENT_REQUESTS);
 
+    private final Collection<StreamItem.FlushMarker> flushes = new ConcurrentLinkedQueue<>();
     private final Map<EntityKey, Long> throttledBytesByEntity = new ConcurrentHashMap<>();
     private final AtomicInteger throttledCount = new AtomicInteger();
     private final AtomicLong throttledBytes = new AtomicLong();
@@ -90,11 +93,17 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
     }
 
     void add(StreamItem item) {
+        if (item instanceof StreamItem.FlushMarker marker) {
+            flushes.add(marker);
+        }
         accountOf(item).adjust(1, bytesOf(item));
     }
 
     /** Records that an item was sent or dropped. It takes effect with {@link #commitRemovals}, once per batch. */
     void remove(StreamItem item) {
+        if (item instanceof StreamItem.FlushMarker marker) {
+            flushes.remove(marker);
+        }
         Account account = accountOf(item);
         account.removedCount++;
         account.removedBytes += bytesOf(item);
@@ -123,6 +132,10 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
                 EntityKey.of(request.delivery()), bytes, (held, more) -> held + more == 0 ? null : held + more);
         throttledBytes.addAndGet(bytes);
         throttledCount.addAndGet(sign);
+    }
+
+    Collection<StreamItem.FlushMarker> flushes() {
+        return flushes;
     }
 
     int count() {

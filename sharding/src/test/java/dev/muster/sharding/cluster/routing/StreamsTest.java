@@ -251,9 +251,12 @@ class StreamsTest {
         streams.flush("Counter", 1, 1, 7);
         assertThat(taken).isBetween(OutboundStream.MAX_QUEUED, OutboundStream.MAX_QUEUED + 1024);
         assertThat(left.tallies.streamOverflows.sum()).isEqualTo(1);
+        assertThat(streams.hasUnsentFlush("Counter", 1)).isTrue();
+        assertThat(streams.hasUnsentFlush("Counter", 2)).isFalse();
         stalled.countDown();
 
         await(() -> taking.flushes().size() == OutboundStreams.PER_NODE);
+        assertThat(streams.hasUnsentFlush("Counter", 1)).isFalse();
         assertThat(taking.flushes())
                 .containsExactlyInAnyOrderElementsOf(IntStream.range(0, OutboundStreams.PER_NODE)
                         .<Object>mapToObj(
