@@ -287,15 +287,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /**
      * Handles the reply to a locate request. A reply from this node's own owner actor is ignored if that actor has
-     * stopped since, or if the node has lost its lease. So is any reply while requests to the former owner have not
-     * been sent or returned, because they would be overtaken. The request is then repeated.
+     * stopped since, or if held tells wait for the node's lease. Any reply is ignored while requests to the former
+     * owner have not been sent or returned, because they would be overtaken. The request is then repeated.
      */
     synchronized void onShardLocated(ShardLocated located) {
         ShardHost localHost = host;
         boolean isStale = located.owner().equals(region.node().self())
                 && (localHost == null
                         || localHost.epoch() != located.epoch()
-                        || region.node().hasLostLease());
+                        || (region.node().hasLostLease() && heldMessages.tellCount() > 0));
         if (!isStale && !wouldOvertake(located.owner())) {
             applyOutputs(route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
         }
