@@ -455,6 +455,7 @@
               dev.muster.faults.packet,
               dev.muster.faults.proxy,
               dev.muster.membership.address,
+              dev.muster.membership.connection,
               dev.muster.membership.discovery,
               dev.muster.membership.internal,
               dev.muster.membership.lease,
