@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
@@ -162,7 +163,7 @@ class BrokenConnectionsTest {
 
     @Test
     void requests_wait_for_the_next_owner_of_a_silent_node_or_expire_as_not_applied() throws IOException {
-        EntityRef<Box> box = startWithBoxOnLast(3, "2s");
+        EntityRef<Box> box = startWithBoxOnLast(3, "1s", "2s");
 
         proxies.get(2).hang();
         await().atMost(LONG).until(() -> expiresAsNotApplied(box));
@@ -176,6 +177,50 @@ class BrokenConnectionsTest {
         assertAllArrivedInOrder();
     }
 
+    @Test
+    @Tag("slow")
+    void requests_that_are_unsent_when_their_owner_leaves_are_not_overtaken() throws IOException {
+        EntityRef<Box> box = startWithBoxOnLast(3, "60s");
+        proxies.get(2).hang(Relay.MESSAGES);
+        await().atMost(LONG).until(() -> expiresAsNotApplied(box));
+
+        CompletableFuture<Void> leave = CompletableFuture.runAsync(nodes.get(2)::close);
+        tellUntil(box, leave::isDone);
+        tellUntil(box, () -> !handled.isEmpty());
+
+        assertAllArrivedInOrder();
+    }
+
+    @Test
+    @Tag("slow")
+    void a_shard_that_has_moved_does_not_wait_for_its_silent_former_owner() throws IOException {
+        startWithBoxOnLast(2, "60s");
+        List<String> onSecond = IntStream.range(0, 60)
+                .mapToObj(number -> "box-" + number)
+                .filter(id -> whereIs(id, 0) == 1)
+                .toList();
+        startNode("60s", "60s");
+        await().atMost(LONG).until(() -> onSecond.stream().anyMatch(id -> whereIs(id, 2) == 2));
+        Map<Integer, List<String>> byOwner = onSecond.stream().collect(Collectors.groupingBy(id -> whereIs(id, 2)));
+        proxies.get(1).hang();
+        EntityRef<Box> stayed = nodes.get(0).entity(Box.class, byOwner.get(1).get(0));
+        await().atMost(LONG).until(() -> expiresAsNotApplied(stayed));
+        stayed.tell(new Box.Note(0));
+
+        int owner = whereIs(byOwner.get(2).get(0), 0);
+
+        assertThat(owner).isEqualTo(2);
+        assertThat(nodes).flatMap(node -> node.membership().decisions()).isEmpty();
+    }
+
+    private int whereIs(String id, int caller) {
+        return nodes.get(caller)
+                .entity(Box.class, id)
+                .ask(new Box.Where(), LONG.dividedBy(2))
+                .toCompletableFuture()
+                .join();
+    }
+
     /** The request would appear among the handled numbers if it ran. */
     private static boolean expiresAsNotApplied(EntityRef<Box> box) {
         Throwable failure = box.ask(new Box.Note(-1), Duration.ofMillis(100))
@@ -185,36 +230,40 @@ class BrokenConnectionsTest {
         return failure instanceof AskTimeout timeout && timeout.outcome() == RequestOutcome.NOT_APPLIED;
     }
 
-    private EntityRef<Box> startWithBoxOnLast(int size, String giveUpAfter) throws IOException {
+    private EntityRef<Box> startWithBoxOnLast(int size, String timeout) throws IOException {
+        return startWithBoxOnLast(size, timeout, timeout);
+    }
+
+    private EntityRef<Box> startWithBoxOnLast(int size, String stableAfter, String giveUpAfter) throws IOException {
         for (int index = 0; index < size; index++) {
-            int number = index;
-            int bound = NodeStartTest.freePort();
-            proxies.add(resources.add(Relay.between(0, bound)));
-            Node.Builder builder = Node.named("broken")
-                    .data(data)
-                    .shards(6)
-                    .host("127.0.0.1")
-                    .port(proxies.get(index).port())
-                    .bind("127.0.0.1", bound)
-                    .settings(Map.of(
-                            "muster.downing.local.give-up-after",
-                            giveUpAfter,
-                            "muster.downing.local.stable-after",
-                            size == 2 ? giveUpAfter : "1s"))
-                    .entity(Box.class, () -> new Box(number, handled));
-            if (index > 0) {
-                builder.seeds(nodes.get(0).self().node().address());
-            }
-            nodes.add(resources.add(builder.start()));
+            startNode(stableAfter, giveUpAfter);
         }
         AtomicInteger ids = new AtomicInteger();
-        return await().atMost(LONG)
-                .until(
-                        () -> nodes.get(0).entity(Box.class, "box-" + ids.incrementAndGet()),
-                        box -> box.ask(new Box.Where(), LONG)
-                                        .toCompletableFuture()
-                                        .join()
-                                == size - 1);
+        String id =
+                await().atMost(LONG).until(() -> "box-" + ids.incrementAndGet(), box -> whereIs(box, 0) == size - 1);
+        return nodes.get(0).entity(Box.class, id);
+    }
+
+    private void startNode(String stableAfter, String giveUpAfter) throws IOException {
+        int number = nodes.size();
+        int bound = NodeStartTest.freePort();
+        proxies.add(resources.add(Relay.between(0, bound)));
+        Node.Builder builder = Node.named("broken")
+                .data(data)
+                .shards(6)
+                .host("127.0.0.1")
+                .port(proxies.get(number).port())
+                .bind("127.0.0.1", bound)
+                .settings(Map.of(
+                        "muster.downing.local.give-up-after",
+                        giveUpAfter,
+                        "muster.downing.local.stable-after",
+                        stableAfter))
+                .entity(Box.class, () -> new Box(number, handled));
+        if (number > 0) {
+            builder.seeds(nodes.get(0).self().node().address());
+        }
+        nodes.add(resources.add(builder.start()));
     }
 
     private void tellUntil(EntityRef<Box> box, Callable<Boolean> condition) {

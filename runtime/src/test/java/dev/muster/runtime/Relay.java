@@ -23,6 +23,7 @@ final class Relay implements AutoCloseable {
     private final int target;
     private final Map<Socket, Integer> kinds = new ConcurrentHashMap<>();
     private final Map<Socket, CompletableFuture<Void>> stalls = new ConcurrentHashMap<>();
+    private final Map<Integer, CompletableFuture<Void>> passingByKind = new ConcurrentHashMap<>();
     private final List<Socket> open = new CopyOnWriteArrayList<>();
     private final AtomicLong relayed = new AtomicLong();
     private volatile ServerSocket server;
@@ -56,6 +57,7 @@ final class Relay implements AutoCloseable {
 
     void resume() {
         passing.complete(null);
+        passingByKind.values().forEach(stall -> stall.complete(null));
     }
 
     /** Stalls the open connections of one kind, but no later one. The result delivers what they have held back. */
@@ -67,6 +69,11 @@ final class Relay implements AutoCloseable {
             }
         });
         return () -> stall.complete(null);
+    }
+
+    /** Stalls the open connections of one kind, and all later ones, until {@link #resume} is called. */
+    void hang(int kind) {
+        passingByKind.put(kind, new CompletableFuture<>());
     }
 
     /** Returns the number of bytes forwarded in both directions. */
@@ -105,6 +112,7 @@ final class Relay implements AutoCloseable {
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 kinds.putIfAbsent(from, (int) buffer[4]);
                 stalls.getOrDefault(from, passing).join();
+                passingByKind.getOrDefault(kinds.get(from), passing).join();
                 passing.join();
                 relayed.addAndGet(count);
                 out.write(buffer, 0, count);

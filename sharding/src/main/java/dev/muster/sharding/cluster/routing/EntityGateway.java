@@ -33,6 +33,9 @@ public interface EntityGateway extends AskTarget {
         default @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
             return send(delivery, cachedActivation);
         }
+
+        /** Notes that an entity sends through this route, so that its requests stay in order if it moves. */
+        default void addSender(String entityType, String entityId) {}
     }
 
     /** The gateways of one node. */

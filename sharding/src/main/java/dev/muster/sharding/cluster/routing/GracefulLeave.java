@@ -152,7 +152,8 @@ final class GracefulLeave {
     }
 
     private boolean hasDeliverableRequests() {
-        return !findUnconfirmedReceivers().isEmpty()
+        return node.senderHandOff().isAwaited()
+                || !findUnconfirmedReceivers().isEmpty()
                 || (isHandingOff
                         && node.lease().isValid()
                         && node.regions().stream()

@@ -59,6 +59,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private final Set<NodeId> handBackMembers = new HashSet<>();
     private boolean isPassivating;
     private boolean hasPassivatedAll;
+    private boolean areNextOwnersWaiting;
 
     /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
     record Start(int shard) implements NoSerializationVerificationNeeded {}
@@ -99,6 +100,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         HAND_BACK,
         /** The wait for the senders to confirm the hand-back has timed out. */
         UNCONFIRMED,
+        /** The possible next owners wait for the last requests that the shard's entities have sent. */
+        NEXT_OWNERS_WAITING,
         /** The drain requests that have not been answered are due again. */
         REPEAT,
         TICK
@@ -112,6 +115,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
+        host.runEntitiesAfter(node.senderHandOff().whenEntitiesMayRun(router));
         host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
@@ -191,6 +195,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .matchEquals(Signal.HAND_BACK, due -> startHandBack())
                 .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
                 .match(HandBackConfirmed.class, this::onHandBackConfirmed)
+                .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> {
+                    areNextOwnersWaiting = true;
+                    stopIfConfirmed();
+                })
                 .matchEquals(Signal.UNCONFIRMED, late -> stopUnconfirmed())
                 .matchAny(message -> {
                     if (!storageActors.tryHandle(message)) {
@@ -240,12 +248,18 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void onAllPassivated() {
-        if (handBack != null && !hasPassivatedAll) {
+        if (hasPassivatedAll) {
+            return;
+        }
+        hasPassivatedAll = true;
+        if (handBack != null) {
             handBack.sendMarkers();
             getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, timeoutForSenders());
         }
-        hasPassivatedAll = true;
-        stopIfConfirmed();
+        ActorRef self = getSelf();
+        CompletableFuture<Void> unused = node.senderHandOff()
+                .onEntitiesStopped(router, ownership.epoch())
+                .thenRun(() -> self.tell(Signal.NEXT_OWNERS_WAITING, ActorRef.noSender()));
     }
 
     private void onHandBackConfirmed(HandBackConfirmed confirmation) {
@@ -267,18 +281,21 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void stopIfConfirmed() {
-        if (hasPassivatedAll
+        if (areNextOwnersWaiting
                 && (handBack == null || handBack.unconfirmedSenders().isEmpty())) {
             getContext().stop(getSelf());
         }
     }
 
     private void stopUnconfirmed() {
+        if (Objects.requireNonNull(handBack).unconfirmedSenders().isEmpty()) {
+            return;
+        }
         LOG.warn(
                 "[{}] stops shard [{}] although {} did not confirm that they have their queued requests back; those may be lost or reordered. Check the network to these nodes.",
                 typeName,
                 router.shard(),
-                Objects.requireNonNull(handBack).unconfirmedSenders());
+                handBack.unconfirmedSenders());
         getContext().stop(getSelf());
     }
 

@@ -22,8 +22,11 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +50,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private final GracePeriodGate gate = new GracePeriodGate();
     private final ShardRoute route = new ShardRoute(ShardingNode.MAX_LOCATE_BACKOFF.toNanos());
     private final HeldMessages heldMessages;
+
+    /** The routers through which the shard's entities have sent asks and tells on this node. */
+    private final Set<ShardRouter> recipients = ConcurrentHashMap.newKeySet();
+
     private final Target holdTarget = delivery -> hold(delivery, false);
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
@@ -124,6 +131,37 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     ShardId shard() {
         return shard;
+    }
+
+    String typeName() {
+        return region.typeContext().typeName();
+    }
+
+    @Override
+    public void addSender(String entityType, String entityId) {
+        EntityRegion senders = region.node().gateway(entityType);
+        if (senders != null) {
+            senders.router(entityId).recipients.add(this);
+        }
+    }
+
+    /** Returns and forgets the routers that the shard's entities have used. They must all have stopped. */
+    List<ShardRouter> takeRecipients() {
+        List<ShardRouter> taken = new ArrayList<>(recipients);
+        recipients.clear();
+        return taken;
+    }
+
+    /**
+     * Returns the owner if no request is held or about to be handed back. Otherwise it returns null, and keeps looking
+     * for the owner.
+     */
+    synchronized @Nullable NodeId locateSettledOwner() {
+        if (target == holdTarget) {
+            applyOutputs(route.onMessageHeld(System.nanoTime()));
+            applyOutputs(route.tick(System.nanoTime()));
+        }
+        return handOffStartNanos == NO_HAND_OFF ? owner() : null;
     }
 
     EntityRegion region() {
@@ -311,7 +349,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         if (!isLastFlushed) { // Its drain request was lost.
             flushStreams(new RouteOutput.Flush(last.owner(), last.epoch(), 0));
         }
-        return last.streams().hasUnsentFlush(region.typeContext().typeName(), shard.number());
+        return last.streams().hasUnsentFlush(typeName(), shard.number());
     }
 
     void onDrainRequest(DrainShard request) {
@@ -502,10 +540,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     @Override
     public void sendLocateRequest(RouteOutput.Locate output) {
         LocateShard locate = new LocateShard(
-                region.typeContext().typeName(),
-                shard.number(),
-                output.attempt(),
-                region.node().self());
+                typeName(), shard.number(), output.attempt(), region.node().self());
         region.node().locatorFor(region).tell(locate, ActorRef.noSender());
     }
 
@@ -533,7 +568,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         isLastFlushed |= lastOpened instanceof RemoteTarget last
                 && last.owner().equals(output.owner())
                 && last.epoch() == output.epoch();
-        String type = region.typeContext().typeName();
+        String type = typeName();
         if (output.owner().equals(region.node().self())) {
             onFlushMarker(
                     output.owner(),

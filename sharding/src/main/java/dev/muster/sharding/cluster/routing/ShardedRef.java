@@ -288,6 +288,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
+        registerSender();
         EntityTypeContext type = gateway.typeContext();
         RequestDelivery content;
         try {
@@ -327,6 +328,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
+        registerSender();
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -335,6 +337,12 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         RequestDelivery delivery = gateway.typeContext().toDelivery(id, request, replyTo, null, trace);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
+        }
+    }
+
+    private void registerSender() {
+        if (sender != null) {
+            route.addSender(sender.typeName(), sender.id());
         }
     }
 

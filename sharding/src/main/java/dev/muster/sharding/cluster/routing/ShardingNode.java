@@ -90,6 +90,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final Observers observers;
     private final AtomicLong lastEpoch = new AtomicLong();
     private final ShardBalancing balancing;
+    private final SenderHandOff senderHandOff;
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave = new GracefulLeave(this);
 
@@ -109,6 +110,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
         this.balancing = new ShardBalancing(config, this::requestLoadReport, this::couldUseGroupCommit);
+        this.senderHandOff = new SenderHandOff(this);
         this.controlActor = ShardControlActor.start(system, this);
         transport.start(this);
     }
@@ -388,6 +390,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     @Override
     public void onHandBackMarker(NodeId from, int stream, StreamItem.HandBackMarker marker) {
         if (marker.isEcho()) {
+            senderHandOff.onMarkerEchoed(marker.epoch());
             router(marker.entityType(), marker.shard())
                     .ifPresent(router -> router.onHandBackConfirmed(from, stream, marker.epoch()));
         } else {
@@ -396,6 +399,11 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
                             stream,
                             new StreamItem.HandBackMarker(marker.entityType(), marker.shard(), marker.epoch(), true));
         }
+    }
+
+    @Override
+    public void onAwaitSender(NodeId from, StreamItem.AwaitSender item) {
+        senderHandOff.onAwaitSender(from, item);
     }
 
     @Override
@@ -459,6 +467,13 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         return true;
     }
 
+    /** A member that advertises no types may not run Muster's sharding at all, unless it has answered a stream. */
+    boolean mayHost(NodeId member, String typeName) {
+        Set<String> roles = rolesOf(member);
+        return TypeRoles.hostsType(roles, typeName)
+                && (!TypeRoles.parse(roles).isEmpty() || streamsTo(member).hasAnswered());
+    }
+
     private Set<String> rolesOf(NodeId node) {
         for (Member member : cluster.state().getMembers()) {
             if (idOf(member.uniqueAddress()).equals(node)) {
@@ -508,6 +523,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         }
         handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
         gracefulLeave.onMemberRemoved(node);
+        senderHandOff.onMemberRemoved(node);
         return CompletableFuture.allOf(gracePeriods.toArray(CompletableFuture[]::new))
                 .thenComposeAsync(elapsed -> transport.onNodeRemoved(node), transport.executor());
     }
@@ -515,6 +531,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     /** Returns whether a message to a type would only be buffered, and delay this node's shutdown. */
     public boolean isLeavingLast(String typeName) {
         return gracefulLeave().isLeavingLast(typeName);
+    }
+
+    SenderHandOff senderHandOff() {
+        return senderHandOff;
     }
 
     GracefulLeave gracefulLeave() {

@@ -99,6 +99,11 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
     }
 
     @Override
+    public void onAwaitSender(StreamItem.AwaitSender item) {
+        dispatchSafely(() -> transport.handler().onAwaitSender(from, item));
+    }
+
+    @Override
     public void onLeaving() {
         dispatchSafely(() -> transport.handler().onLeaving(from));
     }

@@ -82,8 +82,22 @@ public sealed interface StreamItem {
         }
     }
 
-    /** Follows the last request that a shard hands back on a stream. The receiver echoes it as a confirmation. */
+    /**
+     * Follows the last request that a shard hands back on a stream, or the last one that a moving entity has sent. The
+     * receiver echoes it as a confirmation.
+     */
     record HandBackMarker(String entityType, int shard, long epoch, boolean isEcho) implements Marker {}
+
+    /**
+     * Makes the receiver wait before it runs the entities of a shard, because requests that they have sent on the
+     * shard's former owner are still on their way. A second item ends the wait.
+     */
+    record AwaitSender(String entityType, int shard, long epoch, boolean isOver) implements StreamItem {
+        @Override
+        public int payloadBytes() {
+            return 0;
+        }
+    }
 
     /** Announces that the sending node is shutting down, so that it should not be given any requests to forward. */
     enum Leaving implements StreamItem {

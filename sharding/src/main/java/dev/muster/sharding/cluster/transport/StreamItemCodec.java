@@ -47,6 +47,7 @@ public final class StreamItemCodec {
     private static final int HANDED_BACK = 10;
     private static final int HAND_BACK_MARKER = 11;
     private static final int LEAVING = 12;
+    private static final int AWAIT_SENDER = 13;
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
     private static final int QUERY_FLAG = 1;
@@ -78,6 +79,8 @@ public final class StreamItemCodec {
         void onHandedBack(StreamItem.HandedBack request);
 
         void onHandBackMarker(StreamItem.HandBackMarker marker);
+
+        void onAwaitSender(StreamItem.AwaitSender item);
 
         void onLeaving();
 
@@ -130,6 +133,11 @@ public final class StreamItemCodec {
                     .writeVarint(marker.shard())
                     .writeVarint(marker.epoch())
                     .writeVarint(marker.isEcho() ? 1 : 0);
+        } else if (item instanceof StreamItem.AwaitSender await) {
+            out.writeString(await.entityType())
+                    .writeVarint(await.shard())
+                    .writeVarint(await.epoch())
+                    .writeVarint(await.isOver() ? 1 : 0);
         }
         return new Cbor(out.toBytes());
     }
@@ -305,6 +313,15 @@ public final class StreamItemCodec {
                 in.endSection(end);
                 handler.onHandBackMarker(marker);
             }
+            case AWAIT_SENDER -> {
+                StreamItem.AwaitSender item = new StreamItem.AwaitSender(
+                        WireFields.readName(in),
+                        WireFields.readShard(in),
+                        in.readVarint(),
+                        in.readVarintAtMost(1) == 1);
+                in.endSection(end);
+                handler.onAwaitSender(item);
+            }
             case LEAVING -> {
                 in.endSection(end);
                 handler.onLeaving();
@@ -386,6 +403,9 @@ public final class StreamItemCodec {
         }
         if (item instanceof StreamItem.HandBackMarker) {
             return HAND_BACK_MARKER;
+        }
+        if (item instanceof StreamItem.AwaitSender) {
+            return AWAIT_SENDER;
         }
         if (item instanceof StreamItem.Leaving) {
             return LEAVING;

@@ -33,6 +33,9 @@ public interface TransportHandler {
     /** Handles the marker behind the requests that a shard has handed back on a stream, or its echo. */
     default void onHandBackMarker(NodeId from, int stream, StreamItem.HandBackMarker marker) {}
 
+    /** Handles the start or the end of a wait for the requests that a shard's entities have sent on another node. */
+    default void onAwaitSender(NodeId from, StreamItem.AwaitSender item) {}
+
     /** Called when another node has begun to shut down. */
     default void onLeaving(NodeId node) {}
 

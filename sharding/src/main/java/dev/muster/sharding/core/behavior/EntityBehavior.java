@@ -64,6 +64,7 @@ public final class EntityBehavior {
     private @Nullable PendingWrite pendingWrite;
 
     private boolean hasBeenWatched;
+    private String storedTypeName = "";
     private boolean isActivating;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
@@ -195,7 +196,8 @@ public final class EntityBehavior {
      * Ends the construction phase by assigning the entity ID and the environment. From now on the instance can handle
      * requests.
      */
-    public void open(String entityId, EntityEnvironment currentEnvironment) {
+    public void open(String typeName, String entityId, EntityEnvironment currentEnvironment) {
+        storedTypeName = typeName;
         id = entityId;
         environment = currentEnvironment;
         handlers.markConstructed();
@@ -233,6 +235,11 @@ public final class EntityBehavior {
 
     public EntityEnvironment environment() {
         return Objects.requireNonNull(environment);
+    }
+
+    /** Returns the wire name of the entity type, once the instance has been opened. */
+    public String typeName() {
+        return storedTypeName;
     }
 
     public String id() {

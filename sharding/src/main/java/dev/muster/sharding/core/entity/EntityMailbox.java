@@ -39,7 +39,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     private EntityFeature[] features = NO_FEATURES;
 
     EntityMailbox(ShardContext shard, String id) {
-        super(shard.entities(), id);
+        super(shard.entities(), shard.executor(), id);
         this.shard = shard;
         this.id = id;
     }

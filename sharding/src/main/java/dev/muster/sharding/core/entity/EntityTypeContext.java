@@ -52,7 +52,7 @@ public record EntityTypeContext(
     /** Creates the behavior of a new entity instance, with its initial state. */
     public EntityBehavior createBehavior(String entityId) {
         EntityBehavior behavior = behaviorFactory.get();
-        behavior.open(entityId, environment);
+        behavior.open(typeName(), entityId, environment);
         if (usesGroupCommit()) {
             behavior.forbidWaiting();
         }

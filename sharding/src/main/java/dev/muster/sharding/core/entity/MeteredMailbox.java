@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +55,8 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Null until the entity has handled a request while its type was overloaded. */
     private LateAsks.@Nullable ServiceTime serviceTime;
 
-    MeteredMailbox(LocalEntities entities, String id) {
-        super(entities.executor());
+    MeteredMailbox(LocalEntities entities, Executor executor, String id) {
+        super(executor);
         this.entities = entities;
         this.lastUsedNanos = entities.coarseNanos();
         this.roundingOffset = (short) ((id.hashCode() * 0x9E37_79B9) >>> (Integer.SIZE - BLOCK_BITS));

@@ -93,6 +93,11 @@ public final class ShardHost {
         shard.sendWakeupCommandsTo(receiver);
     }
 
+    /** Makes the entities only queue their inputs until then. Must be called before any entity is active. */
+    public void runEntitiesAfter(CompletableFuture<?> start) {
+        shard.runEntitiesAfter(start);
+    }
+
     /** Sets the action that {@link #stopAndAwait} runs first. */
     void whenStopped(Runnable action) {
         onStopped = action;

@@ -89,6 +89,11 @@ class EnvelopeFuzzTest {
         }
 
         @Override
+        public void onAwaitSender(StreamItem.AwaitSender item) {
+            items++;
+        }
+
+        @Override
         public void onLeaving() {
             items++;
         }

@@ -94,7 +94,7 @@ class EntityBehaviorTest {
             behavior.sideEffects().markWriteStarted();
             return new Effect.Forget<Integer, String>(total -> "it was " + total);
         });
-        behavior.open("t1", NOBODY);
+        behavior.open("Test", "t1", NOBODY);
     }
 
     @Test
@@ -203,7 +203,7 @@ class EntityBehaviorTest {
         keeper.handlers()
                 .addRequestHandler(
                         Add.class, add -> new Effect.Save<Integer, String>(((Add) add).by(), state -> "kept " + state));
-        keeper.open("k", NOBODY);
+        keeper.open("Test", "k", NOBODY);
 
         assertThat(keeper.receive(new Add(5))).containsExactly(new BehaviorOutput.Save(5));
         assertThat(keeper.state()).isEqualTo(1);
