@@ -175,7 +175,8 @@ public final class Sharding implements AutoCloseable {
      * @param type the class of the entity that stored the event
      * @param stored a journal payload for which {@link #isStoredEvent} returns true
      * @throws IllegalArgumentException if the type is not registered with this node
-     * @throws UnserializableMessage if the payload is not an event of that type
+     * @throws UnserializableMessage if the payload is not an event of that type, or if a newer release has stored a
+     *     value in a component that this one lacks
      */
     public Object storedEvent(Class<?> type, Object stored) {
         return entities.storedEvent(type, stored);

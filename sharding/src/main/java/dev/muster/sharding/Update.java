@@ -48,8 +48,8 @@ public sealed interface Update<T> {
         /** The subscriber fell further behind than the topic retains messages. */
         FELL_BEHIND,
         /**
-         * A message has another type than the subscriber expects or this release cannot decode it, or the upcast of an
-         * event returned null.
+         * A message has another type than the subscriber expects or this release cannot decode it, an event has a value
+         * that only a newer release reads, or the upcast of an event returned null.
          */
         UNREADABLE,
         /** The events were deleted after a snapshot. */

@@ -431,7 +431,7 @@ public final class NodeStartup {
                 JournalDurableLog::persistenceId);
         OtherMembers otherMembers = new OtherMembers(system.classicSystem(), plan.protocolHash());
         ReleaseAdmission admission =
-                new ReleaseAdmission(system.classicSystem(), otherMembers, () -> StoreReaders.openView(system));
+                new ReleaseAdmission(system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
         Subscription subscription = membership.subscribe(listener);
         try {
             ReleaseContract stored = awaitContract(releaseManager.readContract());

@@ -170,7 +170,8 @@ public final class CommittedStates {
             throw new IllegalStateException("expected an entity's state in the store, but found a "
                     + stored.getClass().getName());
         }
-        Object state = protocol.decodeState(record.state());
+        // Each release has its own rows, so a newer one computes its rows from the whole state.
+        Object state = protocol.decodeState(record.state()).valueEvenIfPartial();
         return new Committed(
                 version,
                 state instanceof WorkflowState<?> workflow ? describe(workflow) : state,

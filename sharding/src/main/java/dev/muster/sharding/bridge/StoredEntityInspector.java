@@ -91,7 +91,7 @@ public final class StoredEntityInspector {
     public Optional<JsonValue> inspectEvent(Object stored) {
         return stored instanceof StoredEvent event
                 ? Optional.of(toJsonUpcastIfPossible(
-                        event.event(), encoded -> protocol.encodeEvent(protocol.decodeEvent(encoded))))
+                        event.event(), encoded -> protocol.encodeEvent(protocol.decodeEvent(encoded).valueEvenIfPartial())))
                 : Optional.empty();
     }
 
@@ -116,7 +116,7 @@ public final class StoredEntityInspector {
     public JsonValue inspectState(Object stored) {
         if (stored instanceof StoredState state) {
             return toJsonUpcastIfPossible(
-                    state.state(), encoded -> protocol.encodeState(protocol.decodeState(encoded)));
+                    state.state(), encoded -> protocol.encodeState(protocol.decodeState(encoded).valueEvenIfPartial()));
         }
         throw new IllegalStateException("expected an entity's state in the store, but found a "
                 + stored.getClass().getName());
@@ -124,7 +124,7 @@ public final class StoredEntityInspector {
 
     /** Decodes a value from the durable state store. This runs upcasts, which may throw anything. */
     public Object decodeState(Object stored) {
-        return protocol.decodeState(((StoredState) stored).state());
+        return protocol.decodeState(((StoredState) stored).state()).valueEvenIfPartial();
     }
 
     /** Returns the status of an unfinished workflow for which {@link #decodeState} has failed. */

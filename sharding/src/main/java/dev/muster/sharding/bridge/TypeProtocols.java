@@ -1,5 +1,8 @@
 package dev.muster.sharding.bridge;
 
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
@@ -20,9 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** The protocols of an application's entity types. This is the implementation of {@link ProtocolTable}. Immutable. */
 public final class TypeProtocols {
     private final Map<String, TypeProtocol> types = new LinkedHashMap<>();
+    private final Set<String> typesWithRetention;
 
     /** See {@link ProtocolTable#of}. */
     public TypeProtocols(List<EntityType<?>> entityTypes) {
+        this.typesWithRetention = findTypesWithRetention(entityTypes);
         Map<String, RateLimit> limits = new HashMap<>();
         for (EntityType<?> type : entityTypes) {
             EntityBehavior probe = instantiate(type);
@@ -33,6 +38,14 @@ public final class TypeProtocols {
                         "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
             }
         }
+    }
+
+    /** Returns the names of the types whose settings delete old events. */
+    public static Set<String> findTypesWithRetention(List<EntityType<?>> entityTypes) {
+        return entityTypes.stream()
+                .filter(type -> type.settings().snapshots().keptEvents() < Long.MAX_VALUE)
+                .map(EntityType::name)
+                .collect(Collectors.toSet());
     }
 
     public TypeProtocol get(String name) {
@@ -54,7 +67,11 @@ public final class TypeProtocols {
     /** Returns the lines of a protocol file. */
     public List<String> schemaLines() {
         return types.values().stream()
-                .flatMap(type -> type.schema().lines().stream())
+                .flatMap(type -> Stream.concat(
+                        type.schema().lines().stream(),
+                        type.isEventSourced()
+                                ? Stream.of(retentionLine(type.name(), typesWithRetention.contains(type.name())))
+                                : Stream.empty()))
                 .sorted()
                 .toList();
     }
@@ -64,12 +81,24 @@ public final class TypeProtocols {
         return EntitySchema.parse(baseline).isEmpty() && !types.isEmpty();
     }
 
+    /** A file without a line about retention is older than that line, and is taken to have today's setting. */
     public List<String> findRolloutProblems(List<String> baseline) {
-        return RolloutCheck.findRolloutProblems(baseline, types.values());
+        return RolloutCheck.findRolloutProblems(
+                baseline,
+                types.values(),
+                name -> baseline.contains(retentionLine(name, true))
+                        || (typesWithRetention.contains(name) && !baseline.contains(retentionLine(name, false))));
     }
 
     public List<String> findRollbackProblems(List<String> baseline) {
-        return RolloutCheck.findRollbackProblems(baseline, types.values());
+        return RolloutCheck.findRollbackProblems(
+                baseline,
+                types.values(),
+                name -> baseline.contains(retentionLine(name, true)) || typesWithRetention.contains(name));
+    }
+
+    private static String retentionLine(String typeName, boolean deletesEvents) {
+        return typeName + (deletesEvents ? " deletes old events" : " keeps all events");
     }
 
     private static @Nullable ProcessType processOf(EntityType<?> type, Map<String, RateLimit> limits) {

@@ -51,7 +51,7 @@ final class KitStoreView {
         for (InMemoryStore.Row entry :
                 data().journal().tailMap(sequenceNr, false).values()) {
             if (entry.payload() instanceof StoredEvent stored) {
-                events.add(protocol.decodeEvent(stored.event()));
+                events.add(protocol.decodeEvent(stored.event()).valueEvenIfPartial());
             }
         }
         return events;
@@ -64,7 +64,7 @@ final class KitStoreView {
             return new StoredEntity(cluster.store(), typeContext, id).state();
         }
         EntityBehavior behavior = typeContext.createBehavior(id);
-        behavior.restoreState(protocol.decodeState(stored.state()));
+        behavior.restoreState(protocol.decodeState(stored.state()).valueEvenIfPartial());
         eventsAfter(snapshot.metadata().sequenceNr()).forEach(behavior::replayEvent);
         return behavior.state();
     }
@@ -83,7 +83,7 @@ final class KitStoreView {
     /** Checks that a state of an earlier release can be read, and returns an action that replaces all data with it. */
     Runnable prepareState(Object state) {
         EncodedValue encoded = protocol.encodeStateAsDeclaredVersion(state);
-        Object decoded = protocol.decodeState(encoded);
+        Object decoded = protocol.decodeState(encoded).valueEvenIfPartial();
         // A snapshot is stored in its current form, because recovery prefers the events to an older one.
         StoredState stored = new StoredState(protocol.isDurable() ? encoded : protocol.encodeState(decoded));
         return () -> {

@@ -112,7 +112,7 @@ final class TestAsk implements ExpiringAsk {
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() == ReplyStatus.SUCCESS) {
-            completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value()));
+            completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value()).valueEvenIfPartial());
         } else {
             fail(FailureCodec.decode(answer));
         }

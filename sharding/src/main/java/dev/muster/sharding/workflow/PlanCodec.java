@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PlanCodec {
     private final TypeCodec codec;
+    private final boolean isMutable;
 
     /** Gives a plan the name and the nesting depth that it has in a workflow's state. */
     record Holder<P>(@Nullable P plan) {}
@@ -21,6 +22,7 @@ final class PlanCodec {
         this.codec = TypeCodec.of(
                 WireCodec.typeFactory().constructParametricType(Holder.class, WorkflowType.planTypeOf(workflowClass)),
                 "the plan of " + workflowClass.getSimpleName());
+        this.isMutable = codec.isMutable();
     }
 
     /**
@@ -32,9 +34,13 @@ final class PlanCodec {
         return codec.encodeForStorage(new Holder<>(plan)).bytes();
     }
 
-    /** Returns the encoded size of a plan that is known to be readable. */
-    int sizeOf(@Nullable Object plan) {
-        return codec.encode(new Holder<>(plan)).size();
+    boolean isMutable() {
+        return isMutable;
+    }
+
+    /** Encodes a plan that is known to be readable. */
+    byte[] encodeUnchecked(@Nullable Object plan) {
+        return codec.encode(new Holder<>(plan)).bytes();
     }
 
     /** Decodes the result of {@link #encode}, or the initial plan of an encoded state. */

@@ -415,6 +415,12 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         }
     }
 
+    boolean usesReply(String tag) {
+        StepRun<P> run = transition.findRun(tag);
+        StepDefinition<P, ?> step = run == null ? null : run.definition();
+        return run != null && step != null && run.progress().phase() == SagaPhase.RUNNING && step.hasKeepFunction();
+    }
+
     /**
      * Handles an entity's reply to a step. If the reply cannot be stored in the plan, the outbox message is left
      * unanswered so that the receiver retains the reply. Any write in this handler would mark the message as answered,

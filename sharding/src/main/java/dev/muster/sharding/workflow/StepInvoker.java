@@ -66,7 +66,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         byte[] encoded;
         P newPlan;
         try {
-            encoded = plans().encode(plan);
+            encoded = plans().encodeUnchecked(plan);
             newPlan = step.runKeepFunction(plans().decode(encoded), result);
         } catch (Throwable thrown) {
             logFailure("Function keep(...)", step, thrown);
@@ -77,7 +77,6 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             if (Arrays.equals(encoded, newEncoded)) {
                 return new KeepResult<>(plan, null, false);
             }
-            plans().decode(newEncoded); // Only decoding proves that recovery will succeed.
             return checkChange.test(newPlan, encoded)
                     ? new KeepResult<>(newPlan, null, false)
                     : new KeepResult<>(
@@ -110,14 +109,13 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
      * @throws UnserializableMessage if the state cannot be encoded or decoded, or is too large
      */
     void requireStorable(WorkflowState<?> state) {
-        EncodedValue encoded = protocol.encodeState(state);
-        requireWithinLimit(encoded);
-        protocol.decodeState(encoded);
+        requireSmallEnough(state);
+        plans().encode(Objects.requireNonNull(state.currentPlan()));
     }
 
     /** Returns whether a state's plans leave so much room that it certainly fits, provided that it has no flow. */
     boolean leavesRoom(@Nullable Object initialPlan, Object currentPlan) {
-        return plans().sizeOf(initialPlan) + plans().sizeOf(currentPlan) < MAX_STATE_BYTES / 2;
+        return plans().encodeUnchecked(initialPlan).length + plans().encodeUnchecked(currentPlan).length < MAX_STATE_BYTES / 2;
     }
 
     /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */

@@ -359,6 +359,11 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
+    public boolean usesReply(String tag) {
+        return inputs().usesReply(tag);
+    }
+
+    @Override
     public Effect<Void> onRejected(String tag, @Nullable String code, String reason) {
         return inputs().onRejected(tag, code == null ? "" : code, reason);
     }

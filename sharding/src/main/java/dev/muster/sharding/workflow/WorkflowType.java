@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import java.util.Optional;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -63,6 +64,14 @@ public final class WorkflowType implements ProcessType {
             planCodec = cached;
         }
         return cached;
+    }
+
+    /** A plan is checked when it is set. A step function may also have changed it in place. */
+    @Override
+    public void requireReadable(Object state) {
+        if (planCodec().isMutable() && state instanceof WorkflowState<?> workflow && workflow.branchCount() == 0) {
+            Optional.ofNullable(workflow.currentPlan()).ifPresent(planCodec()::encode);
+        }
     }
 
     @Override

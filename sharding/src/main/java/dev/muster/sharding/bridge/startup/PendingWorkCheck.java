@@ -1,5 +1,9 @@
 package dev.muster.sharding.bridge.startup;
 
+import java.util.HashSet;
+import com.fasterxml.jackson.databind.node.ContainerNode;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.Forwarder;
@@ -75,6 +79,7 @@ final class PendingWorkCheck {
     private final SortedMap<String, SortedSet<String>> changedReplies = new TreeMap<>();
 
     private final List<DataRisk> requestRisks = new ArrayList<>();
+    private final Set<UnreadComponent> nullableInRequests = new HashSet<>();
     private final List<DataRisk> replyRisks = new ArrayList<>();
 
     /**
@@ -105,6 +110,7 @@ final class PendingWorkCheck {
         for (String request : previous.readableRequestNames()) {
             if (!comparison.canReadEveryRequestValue(request)) {
                 requestRisks.addAll(comparison.findRisksInRequest(request));
+                nullableInRequests.addAll(comparison.overlap().nullable());
                 changedRequests
                         .computeIfAbsent(protocol.name(), name -> new TreeSet<>())
                         .add(request);
@@ -286,15 +292,12 @@ final class PendingWorkCheck {
         } catch (ReleaseMismatchException | UnserializableMessage unreadable) {
             return Optional.of(String.valueOf(unreadable.getMessage()));
         }
-        return findLoss(
-                protocol,
-                request,
-                requestRisks,
-                checker -> checker.findUnreadableInRequest(
-                                        request.name(),
-                                        WireCodec.readTree(request.cbor().bytes()))
-                                .isEmpty()
-                        && protocol.isDecodableRequest(request));
+        Decoded decoded = protocol.readRequestExactly(request);
+        // Stored requests have no presence marks, so the writer's schema shows whether 0, false or "" is a value.
+        return decoded.findIgnored(ignored -> nullableInRequests.contains(ignored.component())
+                        && !(ignored.emptyValue() instanceof ContainerNode))
+                .map(lost -> lost.recordName() + " has no component [" + lost.name() + "], which has a value")
+                .or(() -> findLoss(protocol, request.name(), requestRisks, decoded, request.cbor()));
     }
 
     private Optional<String> checkReply(
@@ -318,26 +321,17 @@ final class PendingWorkCheck {
         } catch (UnserializableMessage unreadable) {
             return Optional.of(String.valueOf(unreadable.getMessage()));
         }
-        return findLoss(
-                protocol,
-                request,
-                replyRisks,
-                checker -> checker.findUnreadableInReply(request.name(), WireCodec.readTree(reply.bytes()))
-                                .isEmpty()
-                        && protocol.isDecodableReply(request, reply));
+        return findLoss(protocol, request.name(), replyRisks, protocol.readReplyExactly(request, reply), reply);
     }
 
     /** Describes the risks for a request or its reply, unless there are none or the stored value is read whole. */
     private static Optional<String> findLoss(
-            TypeProtocol protocol,
-            EncodedValue request,
-            List<DataRisk> all,
-            Predicate<ReadabilityChecker> isReadWhole) {
+            TypeProtocol protocol, String requestName, List<DataRisk> all, Decoded decoded, Cbor stored) {
         List<DataRisk> risks = all.stream()
                 .filter(risk -> risk.typeName().equals(protocol.name())
-                        && risk.storedName().equals(request.name()))
+                        && risk.storedName().equals(requestName))
                 .toList();
-        return risks.isEmpty() || isReadWhole.test(StoredDataCheck.checkerFor(protocol, risks))
+        return risks.isEmpty() || StoredValues.isReadWhole(decoded, stored, risks)
                 ? Optional.empty()
                 : Optional.of(risks.stream()
                         .map(risk -> risk.incompatibility().toString())

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import java.util.function.Predicate;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.release.OtherMembers;
 import dev.muster.sharding.cluster.release.ReleaseContract;
@@ -32,8 +33,12 @@ public final class ReleaseAdmission {
     private final Collection<TypeProtocol> protocols;
     private final StoredDataCheck storedData;
     private final OtherMembers otherMembers;
+    private final Predicate<String> deletesEvents;
 
-    public ReleaseAdmission(ActorSystem system, OtherMembers otherMembers, Supplier<StoreView> views) {
+    /** @param deletesEvents tests whether any release may have deleted old events of a type */
+    public ReleaseAdmission(
+            ActorSystem system, OtherMembers otherMembers, Supplier<StoreView> views, Predicate<String> deletesEvents) {
+        this.deletesEvents = deletesEvents;
         this.protocols = ProtocolRegistry.of(system).all();
         this.storedData = new StoredDataCheck(views, protocols);
         this.otherMembers = otherMembers;
@@ -50,10 +55,13 @@ public final class ReleaseAdmission {
             LOG.info(
                     "Searching the stored data of {}, because this release might not read all of it",
                     risks.stream().map(DataRisk::typeName).distinct().toList());
-            storedData.findLoss(risks).ifPresent(loss -> {
-                throw new StartupRejectedException(ReleaseManager.UnreadableStoreException.messageFor(List.of(loss)));
-            });
         }
+        storedData
+                .findLoss(risks)
+                .or(() -> storedData.findLostSnapshot(contract, deletesEvents))
+                .ifPresent(loss -> {
+                    throw new StartupRejectedException(ReleaseManager.UnreadableStoreException.messageFor(List.of(loss)));
+                });
     }
 
     /**

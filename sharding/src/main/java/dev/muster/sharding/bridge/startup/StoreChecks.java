@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.bridge.TypeProtocols;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityType;
@@ -61,6 +62,9 @@ public final class StoreChecks {
      */
     static final String HOSTED_BY = "hosted-by";
 
+    /** The key that shows that a release has run with {@code withKeptEvents} for the scope's type. It is never removed. */
+    private static final String DELETES_EVENTS = "deletes-events";
+
     /** Followed by the names of a node's types, the key that shows that such nodes run without the scope's type. */
     private static final String LACKED_BY = "lacked-by:";
 
@@ -84,6 +88,7 @@ public final class StoreChecks {
     private final SettingsStore settingsStore;
     private final Collection<TypeProtocol> protocols;
     private final SortedSet<String> rememberedTypes = new TreeSet<>();
+    private final Set<String> typesWithRetention;
 
     /** The types of this node that keep data in the store, because they are persistent or remember their entities. */
     private final SortedMap<String, TypeProtocol> storedTypes = new TreeMap<>();
@@ -110,6 +115,7 @@ public final class StoreChecks {
         this.scanner = new StoreScanner(views, RETRY_TIMEOUT);
         this.settingsStore = new SettingsStore(system, scanner);
         this.protocols = ProtocolRegistry.of(system).all();
+        this.typesWithRetention = TypeProtocols.findTypesWithRetention(entityTypes);
         entityTypes.stream()
                 .filter(type -> type.settings().remember() == Remember.ENTITIES)
                 .forEach(type -> rememberedTypes.add(type.name()));
@@ -137,6 +143,11 @@ public final class StoreChecks {
                         + ", which this node hosts; remove it from the setting or from the node");
             }
         }
+    }
+
+    /** Returns whether this release or an earlier one deletes old events of a type. */
+    public boolean deletesEvents(String type) {
+        return typesWithRetention.contains(type) || settingsStore.read().get(type, DELETES_EVENTS).isPresent();
     }
 
     /**
@@ -428,6 +439,7 @@ public final class StoreChecks {
                 Integer.toString(ProtocolRegistry.of(system).messageLimit().bytes());
         for (TypeProtocol type : storedTypes.values()) {
             next = next.with(type.name(), LARGEST_MESSAGE, limit);
+            next = typesWithRetention.contains(type.name()) ? next.with(type.name(), DELETES_EVENTS, "yes") : next;
             for (Map.Entry<String, String> setting : fixedSettings(type).entrySet()) {
                 next = next.with(type.name(), setting.getKey(), setting.getValue());
             }

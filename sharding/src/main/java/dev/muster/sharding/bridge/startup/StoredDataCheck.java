@@ -1,5 +1,10 @@
 package dev.muster.sharding.bridge.startup;
 
+import java.util.function.Predicate;
+import dev.muster.sharding.cluster.release.ReleaseContract;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
+import java.util.concurrent.atomic.AtomicBoolean;
+import dev.muster.sharding.foundation.codec.Decoded;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.StoredEvent;
@@ -26,7 +31,7 @@ import java.util.stream.Collectors;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Searches the store for an event or state that the starting release would not read whole. It reads only the entity
+ * Searches the store for an event, state or snapshot that the starting release would not read whole. It reads only the entity
  * types that have a {@link DataRisk}, and stops at the first such value. Blocks.
  */
 public final class StoredDataCheck {
@@ -46,6 +51,30 @@ public final class StoredDataCheck {
         return protocols.stream()
                 .flatMap(protocol -> search(protocol, true, risks).or(() -> search(protocol, false, risks)).stream())
                 .findFirst();
+    }
+
+    /**
+     * Returns a message about an entity that needs a snapshot which this release cannot use, because its events are
+     * deleted.
+     *
+     * @param deletesEvents tests whether any release may have deleted old events of a type
+     */
+    public Optional<String> findLostSnapshot(ReleaseContract contract, Predicate<String> deletesEvents) {
+        for (TypeProtocol protocol : protocols) {
+            boolean isRollback = contract.isRollback(protocol.name(), protocols);
+            // Only the contract's release can have deleted events, because no release does during a rollout.
+            List<DataRisk> risks = contract.readerSchema(protocol.name())
+                    .map(writer -> new SchemaComparison(writer, protocol.schema(), name -> false).findRisksInSnapshots(isRollback))
+                    .orElse(List.of());
+            if (!risks.isEmpty() && deletesEvents.test(protocol.name())) {
+                Search search = new Search(protocol, risks);
+                Optional<String> loss = scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isRollback));
+                if (loss.isPresent()) {
+                    return loss;
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private Optional<String> search(TypeProtocol protocol, boolean isInEvents, List<DataRisk> all) {
@@ -105,14 +134,62 @@ public final class StoredDataCheck {
                 return Optional.empty();
             }
             EntityName entity = entityOf(persistenceId);
-            boolean isCovered = TypeStorage.snapshotIdsOf(entity.type(), entity.id()).stream()
-                    .flatMap(id -> scanner.readLatestSnapshot(id).stream())
+            boolean isCovered = readSnapshots(entity).stream()
                     .anyMatch(snapshot -> snapshot.metadata().sequenceNr() >= deletedToNr && isUsable(snapshot));
             return isCovered
                     ? Optional.empty()
                     : Optional.of(textOf(risks) + ". This cannot be ruled out for " + entity
                             + ", whose older events are deleted and whose snapshot has another state"
                             + " schema or applyVersion");
+        }
+
+        Optional<String> checkSnapshots(String persistenceId, boolean isRollback) {
+            long newestNr = 0;
+            long readableNr = 0;
+            for (SelectedSnapshot snapshot : readSnapshots(entityOf(persistenceId))) {
+                long sequenceNr = snapshot.metadata().sequenceNr();
+                newestNr = Math.max(newestNr, sequenceNr);
+                readableNr = isReadable(snapshot, isRollback) ? Math.max(readableNr, sequenceNr) : readableNr;
+            }
+            return readableNr == newestNr || hasEntry(persistenceId, readableNr + 1) || startsAtErasure(persistenceId)
+                    ? Optional.empty()
+                    : Optional.of(describe(risks, persistenceId) + ", whose older events are deleted");
+        }
+
+        private boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
+            if (!(snapshot.snapshot() instanceof StoredState stored)) {
+                return false;
+            }
+            SnapshotSchema schema = protocol.snapshotSchema();
+            SnapshotSchema.Usability usability = schema.usabilityOf(stored.state(), TypeStorage.fingerprintOf(snapshot));
+            if (usability == SnapshotSchema.Usability.USABLE || usability == SnapshotSchema.Usability.UNUSABLE) {
+                return usability == SnapshotSchema.Usability.USABLE;
+            }
+            Decoded decoded = schema.readExactly(stored.state());
+            return StoredValues.isReadWhole(decoded, stored.state().cbor(), risks)
+                    && decoded.findIgnored(ignored -> isRollback && !protocol.schema().declaresDropOf(ignored.component()))
+                            .isEmpty();
+        }
+
+        /** Returns whether the journal has every entry since the entity was last erased. */
+        private boolean startsAtErasure(String persistenceId) {
+            long highestNr = scanner.readHighestSequenceNr(persistenceId);
+            long startNr = EntityGenerations.generationStart(highestNr);
+            return startNr > 0
+                    && !hasEntry(persistenceId, startNr)
+                    && (highestNr == startNr || hasEntry(persistenceId, startNr + 1));
+        }
+
+        private boolean hasEntry(String persistenceId, long sequenceNr) {
+            AtomicBoolean exists = new AtomicBoolean();
+            scanner.replayRange(persistenceId, sequenceNr, sequenceNr, entry -> exists.set(true));
+            return exists.get();
+        }
+
+        private List<SelectedSnapshot> readSnapshots(EntityName entity) {
+            return TypeStorage.snapshotIdsOf(entity.type(), entity.id()).stream()
+                    .flatMap(id -> scanner.readLatestSnapshot(id).stream())
+                    .toList();
         }
 
         private boolean isUsable(SelectedSnapshot snapshot) {
@@ -130,12 +207,7 @@ public final class StoredDataCheck {
             if (relevant == null) {
                 return Optional.empty();
             }
-            ReadabilityChecker checker = checkerFor(protocol, relevant);
-            JsonNode tree = WireCodec.readTree(value.cbor().bytes());
-            Optional<String> unreadable = protocol.isEventSourced()
-                    ? checker.findUnreadableInEvent(value.name(), tree)
-                    : checker.findUnreadableInState(value.name(), tree);
-            return unreadable.isEmpty() && protocol.isDecodable(value)
+            return StoredValues.isReadWhole(protocol.readExactly(value), value.cbor(), relevant)
                     ? Optional.empty()
                     : Optional.of(describe(relevant, persistenceId));
         }
@@ -148,13 +220,6 @@ public final class StoredDataCheck {
             return new EntityName(
                     protocol.name(), persistenceId.substring(protocol.name().length() + 1));
         }
-    }
-
-    /** The decoder alone is too lenient: it ignores unknown components, and converts between scalar types. */
-    static ReadabilityChecker checkerFor(TypeProtocol protocol, List<DataRisk> risks) {
-        boolean hasChangedType = risks.stream().anyMatch(risk -> risk.changedType() != null);
-        return new ReadabilityChecker(protocol.schema(), risks)
-                .withTextCheck((type, text) -> !hasChangedType || TextValueCodecs.isExactText(type, text));
     }
 
     private static String textOf(List<DataRisk> risks) {

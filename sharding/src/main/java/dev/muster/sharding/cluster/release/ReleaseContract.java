@@ -233,8 +233,13 @@ public record ReleaseContract(
                 readerSchema(name).orElse(reader),
                 schemasIn(type.abortedLines().stream(), name),
                 joinedSchemas(name, hash -> true));
-        return ComponentHistory.of(
-                reader, writers, type.isRollbackTo(releaseChecksum(release)), type.newerComponents());
+        return ComponentHistory.of(reader, writers, isRollback(name, release), type.newerComponents());
+    }
+
+    /** Returns whether a release has served before the one that has given a type its current schema. */
+    public boolean isRollback(String typeName, Collection<TypeProtocol> release) {
+        TypeContract type = types.get(typeName);
+        return type != null && type.isRollbackTo(releaseChecksum(release));
     }
 
     /** Returns the likely risks in what the contract's release and the given members may store from now on. */
@@ -416,7 +421,8 @@ public record ReleaseContract(
      * @param memberHashes the protocol hashes of the members that run another release
      */
     List<OtherRelease> otherReleases(Collection<TypeProtocol> protocols, Collection<String> memberHashes) {
-        SortedMap<String, EntitySchema> own = schemasOf(protocols);
+        Map<String, TypeProtocol> own = new TreeMap<>();
+        persistentOnly(protocols).forEach(protocol -> own.put(protocol.name(), protocol));
         List<OtherRelease> others = new ArrayList<>();
         if (!isSettledFor(protocols)) {
             others.add(new OtherRelease(own, hostedSchemas()));

@@ -1,5 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
@@ -16,6 +18,8 @@ import java.util.TreeMap;
 
 /** Checks whether a cluster can be moved from one release to another, one node at a time. */
 public final class RolloutCheck {
+    private static final String DELETED_EVENTS = ": it deletes old events, and ";
+
     private RolloutCheck() {}
 
     /**
@@ -23,9 +27,10 @@ public final class RolloutCheck {
      * one.
      *
      * @param previousLines the protocol lines of the previous release
+     * @param deletesEvents tests whether old events of a type may be deleted, so that its snapshots are data
      */
     public static List<String> findRolloutProblems(
-            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+            Collection<String> previousLines, Collection<TypeProtocol> protocols, Predicate<String> deletesEvents) {
         SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
         Set<String> problems = new LinkedHashSet<>(toContract(previousSchemas).findDataLosses(protocols));
         for (TypeProtocol protocol : protocols) {
@@ -46,6 +51,10 @@ public final class RolloutCheck {
                         .filter(incompatibility -> incompatibility.severity() == Incompatibility.Severity.ALL_VALUES)
                         .forEach(incompatibilities::add);
                 incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
+                if (deletesEvents.test(protocol.name())) {
+                    findLostSnapshots(previous, protocol.schema(), false)
+                            .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss));
+                }
             }
         }
         return List.copyOf(problems);
@@ -69,7 +78,7 @@ public final class RolloutCheck {
      * release could not read.
      */
     public static List<String> findRollbackProblems(
-            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+            Collection<String> previousLines, Collection<TypeProtocol> protocols, Predicate<String> deletesEvents) {
         SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
         Set<String> problems = new LinkedHashSet<>();
         for (TypeProtocol protocol : protocols) {
@@ -85,9 +94,19 @@ public final class RolloutCheck {
                                 .incompatibility())
                         .forEach(incompatibility ->
                                 problems.add(protocol.name() + ": " + incompatibility.description()));
+                if (deletesEvents.test(protocol.name())) {
+                    findLostSnapshots(protocol.schema(), previous, true)
+                            .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss.description()));
+                }
             }
         }
         return List.copyOf(problems);
+    }
+
+    private static Stream<Incompatibility> findLostSnapshots(EntitySchema writer, EntitySchema reader, boolean isRollback) {
+        return new SchemaComparison(writer, reader, name -> false).findRisksInSnapshots(isRollback).stream()
+                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                .map(DataRisk::incompatibility);
     }
 
     private static ReleaseContract toContract(SortedMap<String, EntitySchema> types) {

@@ -1,5 +1,8 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.Optional;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -85,6 +88,12 @@ public final class ShardedOutboxSender implements OutboxSender {
         }
         TypeProtocol protocol = requireGateway(message.to()).protocol();
         return protocol.decodeReply(protocol.requestClass(message.message()), reply);
+    }
+
+    @Override
+    public Optional<UnreadComponent> findNewerInReply(OutgoingMessage message, Decoded reply) {
+        EntityGateway receiver = requireGateway(message.to());
+        return receiver.typeContext().rollout().findNewerInReply(receiver.protocol(), reply);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
@@ -188,8 +189,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     }
 
     @Override
-    public boolean isRolloutInProgress() {
-        return gateway.typeContext().rollout().isInProgress();
+    public RolloutGuard rollout() {
+        return gateway.typeContext().rollout();
     }
 
     @Override

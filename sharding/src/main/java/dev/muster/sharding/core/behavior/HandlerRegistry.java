@@ -170,6 +170,12 @@ public final class HandlerRegistry {
                         code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason, outcome));
     }
 
+    /** Returns whether the application's code gets the reply to an outbox message. */
+    public boolean usesReply(String tag, Object message) {
+        TaggedReplyHandler tagged = findTaggedHandler(tag);
+        return tagged == null ? findReplyHandler(tag, message, null) != null : tagged.usesReply(tag);
+    }
+
     /** See {@link TaggedReplyHandler#isRepeatedStart}. */
     public boolean isRepeatedStart(Object request) {
         return responseHandlers != null

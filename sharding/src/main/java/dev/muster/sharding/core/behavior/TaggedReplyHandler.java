@@ -35,6 +35,9 @@ public interface TaggedReplyHandler {
     @Nullable
     Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
 
+    /** Returns whether the application's code gets the reply. */
+    boolean usesReply(String tag);
+
     /** Handles the receiver's rejection. */
     Effect<Void> onRejected(String tag, @Nullable String code, String reason);
 

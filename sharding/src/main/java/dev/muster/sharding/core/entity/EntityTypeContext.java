@@ -124,7 +124,7 @@ public record EntityTypeContext(
 
     /** Encodes a request and checks it against the size limit. */
     public EncodedValue encodeRequest(Object request) {
-        return requireFits(request, protocol.encodeRequest(request));
+        return requireFits(request, protocol.encodeSentRequest(request));
     }
 
     /** Returns an encoding of a request, or throws {@link UnserializableMessage} if it is too large to send. */

@@ -1,5 +1,8 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.Optional;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -32,6 +35,14 @@ public interface OutboxSender {
     /** Reverses {@link #encodeReply}. */
     @Nullable
     Object decodeReply(OutgoingMessage message, Cbor reply);
+
+    /**
+     * Returns a component in a reply that only a newer release reads. A reply that had to be decoded arrives as a
+     * {@link Decoded}, both from {@link #send} and from {@link #decodeReply}.
+     */
+    default Optional<UnreadComponent> findNewerInReply(OutgoingMessage message, Decoded reply) {
+        return Optional.empty();
+    }
 
     /**
      * Decodes an outbox message into the request object that was sent.

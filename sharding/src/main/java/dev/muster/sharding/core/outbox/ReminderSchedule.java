@@ -111,8 +111,7 @@ final class ReminderSchedule {
                 ReplyTurn.Answer.class,
                 due.trace(),
                 () -> answer.status() == ReplyStatus.SUCCESS
-                        ? behavior.receiveReply(
-                                message.tag(), sent, typeContext.outboxSender().decodeReply(message, answer.value()))
+                        ? ReplyTurn.receiveReply(instance, message, sent, typeContext.outboxSender().decodeReply(message, answer.value()))
                         : behavior.receiveRejection(
                                 message.tag(),
                                 sent,

@@ -1,5 +1,8 @@
 package dev.muster.sharding.core.outbox;
 
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
@@ -61,7 +64,7 @@ final class ReplyTurn extends Turn {
         InboxNotice notice = InboxNotice.of(failure);
         EntityBehavior behavior = instance().behavior();
         if (failure == null) {
-            if (!tryRunHandler(request -> behavior.receiveReply(message.tag(), request, outcome.reply()))) {
+            if (!tryRunHandler(request -> receiveReply(instance(), message, request, outcome.reply()))) {
                 outbox.onReply(message);
             }
         } else if (failure instanceof RequestRejected rejected) {
@@ -90,6 +93,27 @@ final class ReplyTurn extends Turn {
         } else {
             onFailed(notice == null ? failure : Objects.requireNonNull(failure.getCause()));
         }
+    }
+
+    /**
+     * Runs the handler for a reply, and returns null if there is none.
+     *
+     * @throws ReleaseMismatchException if the handler would miss a value that a member's release reads
+     */
+    static @Nullable List<BehaviorOutput> receiveReply(
+            EntityInstance instance, OutgoingMessage message, Object request, @Nullable Object reply) {
+        UnreadComponent newer = reply instanceof Decoded decoded
+                ? instance.typeContext().outboxSender().findNewerInReply(message, decoded).orElse(null)
+                : null;
+        if (newer != null && instance.behavior().handlers().usesReply(message.tag(), request)) {
+            throw new ReleaseMismatchException("the reply has a value in the component " + newer.name() + " of "
+                    + newer.recordName() + ", which only the release that is being rolled out reads");
+        }
+        return instance.behavior().receiveReply(message.tag(), request, valueOf(reply));
+    }
+
+    private static @Nullable Object valueOf(@Nullable Object reply) {
+        return reply instanceof Decoded decoded ? decoded.valueEvenIfPartial() : reply;
     }
 
     /**
@@ -131,7 +155,7 @@ final class ReplyTurn extends Turn {
                         rejected.code().orElse(null),
                         String.valueOf(rejected.getMessage()),
                         rejected.outcome() == RequestOutcome.APPLIED)
-                : EncodedReply.success(instance().typeContext().outboxSender().encodeReply(message, outcome.reply()));
+                : EncodedReply.success(instance().typeContext().outboxSender().encodeReply(message, valueOf(outcome.reply())));
         relay.tracker().beginDeferredReply(new DeferredOutboxReply(message, answer));
         return instance().behavior().storeDeliveryState();
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.store.JournalEntry;
@@ -207,9 +208,9 @@ final class EventRecovery implements PagedReplay.Listener {
     private void apply(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
         try {
-            replay.apply(stored, sequenceNr);
-            if (stored instanceof StoredEvent event) {
-                storage.snapshots().onReplayed(event.event());
+            Decoded event = replay.apply(stored, sequenceNr);
+            if (event != null) {
+                storage.snapshots().onReplayed(event);
             } else if (stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
             }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
@@ -85,7 +86,7 @@ final class SnapshotWriter {
     }
 
     /** Notes an event that recovery has applied. */
-    void onReplayed(EncodedValue event) {
+    void onReplayed(Decoded event) {
         if (!hasIgnoredValues) {
             storage.type()
                     .rollout()

@@ -10,7 +10,7 @@ record StateBackup(TypeProtocol protocol, EncodedValue committed) {
     /** Replaces the state only if it has changed, so that an entity that copies its state keeps the same objects. */
     void restore(EntityBehavior behavior) {
         if (hasChanged(behavior.state())) {
-            behavior.restoreState(protocol.decodeState(committed));
+            behavior.restoreState(protocol.decodeState(committed).valueEvenIfPartial());
         }
     }
 

@@ -158,7 +158,7 @@ public final class StateRebuilder {
             if (!(stored.payload() instanceof Envelope entry)) {
                 throw UnreadableData.foreignDataFailure("it", stored.payload());
             }
-            hasEvents |= replay.apply(entry, stored.sequenceNr());
+            hasEvents |= replay.apply(entry, stored.sequenceNr()) != null;
             isEmpty = false;
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
             failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;

@@ -1,5 +1,7 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.foundation.codec.Decoded;
+import org.jspecify.annotations.Nullable;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.codec.Envelope;
@@ -61,12 +63,17 @@ final class StateReplay {
         replayedTo = sequenceNr;
     }
 
-    /** Applies an entry, and returns whether it is an event. Throws whatever an upcast or {@code apply} throws. */
-    boolean apply(Envelope entry, long sequenceNr) {
-        if (entry instanceof StoredEvent event) {
-            behavior.replayEvent(protocol.decodeEvent(event.event()));
+    /**
+     * Applies an entry, and returns its event, or null if it has none. Throws whatever an upcast or {@code apply}
+     * throws.
+     */
+    @Nullable
+    Decoded apply(Envelope entry, long sequenceNr) {
+        Decoded event = entry instanceof StoredEvent stored ? protocol.decodeEvent(stored.event()) : null;
+        if (event != null) {
+            behavior.replayEvent(event.valueEvenIfPartial()); // A release that reads more computes its own state.
         }
         replayedTo = sequenceNr;
-        return entry instanceof StoredEvent;
+        return event;
     }
 }

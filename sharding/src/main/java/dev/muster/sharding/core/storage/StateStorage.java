@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
@@ -250,8 +251,9 @@ final class StateStorage implements EntityStorage {
     }
 
     private void decodeInto(Instance instance, StoredState stored) {
-        storedWithUnknown = type.rollout().mayHaveUnknownComponents() ? stored.state() : null;
-        Object state = type.protocol().decodeState(stored.state());
+        Decoded decoded = type.protocol().decodeState(stored.state());
+        storedWithUnknown = decoded.findIgnored(any -> true).isPresent() ? stored.state() : null;
+        Object state = decoded.valueEvenIfPartial();
         setLastState(state, stored);
         instance.behavior().restoreState(state);
         instance.restoreDeliveryState(stored.deliveryState());

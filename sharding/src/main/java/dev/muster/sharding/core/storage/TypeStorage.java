@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.SnapshotSettings;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
@@ -57,13 +58,19 @@ public record TypeStorage(
     }
 
     /**
-     * Decodes the payload of a journal entry as an event.
+     * Decodes the payload of a journal entry as an event, for a reader that passes it only once.
      *
-     * @throws UnserializableMessage if it is not an event of this entity type
+     * @throws UnserializableMessage if it is not an event of this entity type, or has a value of a newer release
      */
     public Object decodeEvent(Object stored) {
         if (stored instanceof StoredEvent event) {
-            return protocol.decodeEvent(event.event());
+            Decoded decoded = protocol.decodeEvent(event.event());
+            rollout.findNewerInEvent(protocol, decoded).ifPresent(newer -> {
+                throw new UnserializableMessage("a newer release has stored a value in the component " + newer.name()
+                        + " of " + newer.recordName() + ", which this release would skip; finish its rollout, deploy"
+                        + " it again, or " + newer.dropRemedy());
+            });
+            return decoded.valueEvenIfPartial();
         }
         throw new UnserializableMessage("the journal contains a "
                 + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
@@ -79,10 +86,11 @@ public record TypeStorage(
         if (snapshot.snapshot() instanceof StoredState stored) {
             Usability usability = protocol.snapshotSchema().usabilityOf(stored.state(), fingerprintOf(snapshot));
             try {
-                Object state = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
-                boolean isPartlyRead = usability == Usability.ONLY_IF_EVENTS_DELETED
-                        && rollout.findIgnoredInSnapshot(protocol, stored.state())
-                                .isPresent();
+                Decoded decoded = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
+                Object state = decoded == null ? null : decoded.valueEvenIfPartial();
+                boolean isPartlyRead = decoded != null
+                        && usability == Usability.ONLY_IF_EVENTS_DELETED
+                        && rollout.findIgnoredInSnapshot(protocol, decoded).isPresent();
                 Coverage coverage =
                         isPartial(snapshot) ? Coverage.PARTIAL : isPartlyRead ? Coverage.PARTLY_READ : Coverage.WHOLE;
                 return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState(), coverage);

@@ -144,8 +144,7 @@ public final class CanonicalEncoding {
     /** Returns whether the decoder would fill in {@code value} if the component at {@code index} were missing. */
     private static boolean isDecoderDefault(Object record, int index, @Nullable Object value, JsonNode encoded) {
         Class<?> type = record.getClass();
-        List<Component> components = Component.listOf(type);
-        Component component = components.get(index);
+        Component component = Component.listOf(type).get(index);
         if (type.isRecord() || !KotlinClass.of(type).hasDefault(index)) {
             return component.presence() != Presence.REQUIRED
                     && (encoded.isNull()
@@ -153,17 +152,6 @@ public final class CanonicalEncoding {
                                     value,
                                     KotlinClass.defaultValueOf(component.field().getType())));
         }
-        @Nullable Object[] arguments = new Object[components.size()];
-        for (int other = 0; other < arguments.length; other++) {
-            arguments[other] = components.get(other).readValue(record);
-        }
-        BitSet omitted = new BitSet();
-        omitted.set(index);
-        try {
-            return Objects.deepEquals(
-                    value, component.readValue(KotlinClass.of(type).create(arguments, omitted)));
-        } catch (ReflectiveOperationException rejectedByConstructor) {
-            return false;
-        }
+        return KotlinClass.of(type).isDefault(record, index);
     }
 }

@@ -40,7 +40,7 @@ public final class CodecRoundTrip {
     public static @Nullable Object roundTripReply(TypeProtocol protocol, Class<?> request, @Nullable Object reply) {
         Cbor encoded = protocol.encodeReply(request, reply);
         MessageLimit.requireFitsConfiguredLimit("the reply to " + WireNames.displayName(request), encoded);
-        return protocol.decodeReply(request, encoded);
+        return protocol.decodeReply(request, encoded).valueEvenIfPartial();
     }
 
     /** Returns the reply as the caller would receive it, using the reply type that the request class declares. */

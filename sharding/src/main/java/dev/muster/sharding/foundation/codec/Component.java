@@ -73,6 +73,10 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         return field.getName();
     }
 
+    String ownerName() {
+        return WireNames.displayName(field.getDeclaringClass());
+    }
+
     /** Returns the component's type, with the type arguments of {@code owner} filled in. */
     JavaType resolveType(JavaType owner) {
         // Unlike the shared factory, this one caches generic types, which matters when a snapshot is compared.

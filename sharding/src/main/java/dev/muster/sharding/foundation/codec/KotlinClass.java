@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Objects;
 import dev.muster.sharding.foundation.codec.Component.Presence;
 import dev.muster.sharding.foundation.codec.KotlinMetadata.Kind;
 import dev.muster.sharding.foundation.codec.KotlinMetadata.Parameter;
@@ -136,6 +137,19 @@ final class KotlinClass {
             all[arguments.length + mask] = masks[mask];
         }
         return constructor.newInstance(all);
+    }
+
+    /** Returns whether a property that has a default would get its present value if it were omitted. */
+    boolean isDefault(Object owner, int index) {
+        @Nullable Object[] arguments = new Object[components.size()];
+        Arrays.setAll(arguments, other -> components.get(other).readValue(owner));
+        BitSet omitted = new BitSet();
+        omitted.set(index);
+        try {
+            return Objects.deepEquals(arguments[index], components.get(index).readValue(create(arguments, omitted)));
+        } catch (ReflectiveOperationException rejectedByConstructor) {
+            return false;
+        }
     }
 
     /** The value of an uninitialized field of a type: null, 0 or false. */

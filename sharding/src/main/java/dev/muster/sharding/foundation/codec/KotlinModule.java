@@ -19,9 +19,9 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Jackson module that supports Kotlin's {@code Unit} and value classes, and decodes data classes and objects.
- * Jackson encodes data classes and objects itself, from the fields that {@link WireCodec} selects, so a data class has
- * the same bytes as a record with the same components.
+ * The Jackson module that supports Kotlin's {@code Unit} and value classes. Jackson encodes data classes and objects
+ * itself, from the fields that {@link WireCodec} selects, so a data class has the same bytes as a record with the same
+ * components.
  */
 final class KotlinModule extends SimpleModule {
     private static final long serialVersionUID = 1L;
@@ -49,10 +49,8 @@ final class KotlinModule extends SimpleModule {
                 Class<?> raw = type.getRawClass();
                 if (KotlinClass.isUnit(raw)) {
                     return new UnitDeserializer(raw);
-                } else if (KotlinValueClass.isValueClass(raw)) {
-                    return new ValueClassDeserializer(type);
                 }
-                return KotlinClass.isDataClassOrObject(raw) ? new KotlinClassDeserializer(type) : null;
+                return KotlinValueClass.isValueClass(raw) ? new ValueClassDeserializer(type) : null;
             }
         });
         context.addKeySerializers(new Serializers.Base() {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.List;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.BeanDescription;
@@ -62,6 +63,11 @@ final class OptionalModule extends SimpleModule {
                 number -> number.isPresent() ? number.getAsDouble() : null,
                 OptionalDouble.empty(),
                 number -> OptionalDouble.of((double) number));
+    }
+
+    static boolean isEmptyOptional(Object value) {
+        return List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty())
+                .contains(value);
     }
 
     static boolean isOptional(Class<?> type) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Set;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
@@ -13,12 +14,12 @@ import java.util.Optional;
  * <p>Most requests are identical in both releases, which a comparison of the schemas shows. A value is inspected only
  * if the schemas differ, so a request with a new component can be stored as long as that component is empty.
  *
- * @param localSchemas the schemas of this release's persistent entity types, by name
+ * @param localProtocols this release's entity types, by name
  * @param otherSchemas the schemas of the other release's persistent entity types, by name
  */
-public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, EntitySchema> otherSchemas) {
+public record OtherRelease(Map<String, TypeProtocol> localProtocols, Map<String, EntitySchema> otherSchemas) {
     public OtherRelease {
-        localSchemas = Map.copyOf(localSchemas);
+        localProtocols = Map.copyOf(localProtocols);
         otherSchemas = Map.copyOf(otherSchemas);
     }
 
@@ -35,13 +36,15 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
                     ? Optional.of("a message to the entity type " + receiverType)
                     : Optional.empty();
         }
+        TypeProtocol receiver = localProtocols.get(receiverType);
         return compareWith(reader).canReadEveryRequestValue(request.name())
                 ? Optional.empty()
                 : new ReadabilityChecker(reader)
                         .withTextCheck(TextValueCodecs::isValidText)
                         .findUnreadableInRequest(
                                 request.name(),
-                                WireCodec.readTree(request.cbor().bytes()));
+                                WireCodec.readTree(request.cbor().bytes()),
+                                receiver == null ? Set.of() : receiver.findMarkedComponents(request));
     }
 
     /** Describes the part of a stored reply that the other release cannot decode; empty if there is none. */
@@ -54,15 +57,29 @@ public record OtherRelease(Map<String, EntitySchema> localSchemas, Map<String, E
                         .findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
     }
 
+    /** Returns whether the other release has a component that this one has ignored in a reply, with a value. */
+    boolean readsInReply(String entityType, Decoded.Ignored ignored) {
+        EntitySchema writer = otherSchemas.get(entityType);
+        if (writer == null) {
+            return false;
+        }
+        SchemaComparison comparison = new SchemaComparison(writer, localSchemaOf(entityType), name -> true);
+        comparison.findRisksInReply(ignored.component().storedName());
+        SchemaComparison.Overlap overlap = comparison.overlap();
+        return (ignored.hasValue() ? overlap.unread() : overlap.nullable()).contains(ignored.component());
+    }
+
     boolean canReadEveryReply(String entityType, String requestName) {
         EntitySchema reader = otherSchemas.get(entityType);
         return reader == null || compareWith(reader).canReadEveryReplyValue(requestName);
     }
 
     private SchemaComparison compareWith(EntitySchema reader) {
-        return new SchemaComparison(
-                localSchemas.getOrDefault(reader.typeName(), EntitySchema.empty(reader.typeName())),
-                reader,
-                name -> true);
+        return new SchemaComparison(localSchemaOf(reader.typeName()), reader, name -> true);
+    }
+
+    private EntitySchema localSchemaOf(String typeName) {
+        TypeProtocol protocol = localProtocols.get(typeName);
+        return protocol == null ? EntitySchema.empty(typeName) : protocol.schema();
     }
 }

@@ -18,6 +18,13 @@ public interface ProcessType {
      */
     void alignStoredState(JsonNode stored, JsonNode next);
 
+    /**
+     * Checks that the application's part of a state would be read back whole. The rest always is, and may be large.
+     *
+     * @throws dev.muster.sharding.UnserializableMessage if it would not
+     */
+    void requireReadable(Object state);
+
     /** Returns the names of the steps, in declaration order. */
     List<String> steps();
 

@@ -106,23 +106,42 @@ public final class RolloutGuard {
         history = newHistory;
     }
 
-    /** Returns a component whose value this release ignores in a stored event, and that another release may need. */
-    public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, EncodedValue event) {
-        return mayHaveUnknownComponents()
-                ? PreservedComponents.findUnknown(
-                        event.name(),
-                        protocol.parseEvent(event),
-                        (component, value) ->
-                                hasValue(component, value) && (isInProgress() || isKnownNewer(protocol, component)))
-                : Optional.empty();
+    /**
+     * Returns a component that recovery has ignored in an event, and that another release may need for its own
+     * recovery.
+     */
+    public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, Decoded event) {
+        return event.findIgnored(ignored -> hasValue(ignored) && (isInProgress() || isKnownNewer(protocol, ignored.component())));
     }
 
-    /** Returns the same for a snapshot. The history does not cover the states of event-sourced entities. */
-    public Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, EncodedValue state) {
-        return mayHaveUnknownComponents()
-                        && state.name().equals(protocol.snapshotSchema().currentStateName())
-                ? PreservedComponents.findUnknown(state.name(), protocol.parseState(state), (component, value) -> true)
-                : Optional.empty();
+    /**
+     * Returns a newer release's component in an event. A reader that passes each event only once must not take this
+     * event, because that release would never get the value.
+     */
+    public Optional<UnreadComponent> findNewerInEvent(TypeProtocol protocol, Decoded event) {
+        return event.findIgnored(ignored -> isKnownNewer(protocol, ignored.component())
+                ? hasValue(ignored)
+                : isNewer(protocol, ignored.component()));
+    }
+
+    /**
+     * Returns a component in the reply to a message that is ignored here, and that a member's release would read. The
+     * release that is being rolled out ignores only what it has removed.
+     */
+    public Optional<UnreadComponent> findNewerInReply(TypeProtocol protocol, Decoded reply) {
+        return reply.findIgnored(ignored -> readerSchema() == null
+                && otherReleases.stream().anyMatch(other -> other.readsInReply(protocol.name(), ignored)));
+    }
+
+    /** Is like {@link #findIgnoredInEvent} for a snapshot. The history does not cover the states of event-sourced entities. */
+    public Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, Decoded state) {
+        String current = protocol.snapshotSchema().currentStateName();
+        return state.findIgnored(
+                ignored -> mayHaveUnknownComponents() && ignored.component().storedName().equals(current));
+    }
+
+    private boolean hasValue(Decoded.Ignored ignored) {
+        return ignored.hasValue() || history.nullable().contains(ignored.component());
     }
 
     /** The outermost record of a legacy version has no name in the schema, so its version stands for it. */

@@ -87,7 +87,7 @@ final class SchemaDescriber {
 
     private static boolean isDeeplyImmutable(JavaType type, Set<JavaType> visited) {
         Class<?> raw = type.getRawClass();
-        if (raw.isPrimitive() || SCALAR_TYPES.contains(raw) || raw.isEnum() || !visited.add(type)) {
+        if (isScalar(raw) || raw.isEnum() || !visited.add(type)) {
             return true;
         }
         JavaType content = wrappedType(type);
@@ -103,6 +103,10 @@ final class SchemaDescriber {
                 && WireNames.leafSubtypes(raw).stream()
                         .allMatch(leaf -> isDeeplyImmutable(
                                 WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
+    }
+
+    static boolean isScalar(Class<?> type) {
+        return type.isPrimitive() || SCALAR_TYPES.contains(type);
     }
 
     /** Returns whether a type is sealed and has no direct instances. */
@@ -191,7 +195,7 @@ final class SchemaDescriber {
      */
     String describe(JavaType type, String location) {
         Class<?> raw = type.getRawClass();
-        if (raw.isPrimitive() || SCALAR_TYPES.contains(raw)) {
+        if (isScalar(raw)) {
             return raw.getSimpleName();
         }
         if (KotlinClass.isUnit(raw)) {

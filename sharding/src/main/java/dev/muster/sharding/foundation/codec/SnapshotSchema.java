@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.sharding.UnserializableMessage;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
@@ -54,6 +55,13 @@ public final class SnapshotSchema {
         UNUSABLE
     }
 
+    /** How the components in a snapshot, at any depth, match those of its type. */
+    enum ComponentMatch {
+        EXACT,
+        EXTRA,
+        MISSING
+    }
+
     SnapshotSchema(EntitySchema schema, VersionedCodec states, JavaType stateType, int applyVersion) {
         String entityTypeName = schema.typeName();
         this.states = states;
@@ -99,8 +107,7 @@ public final class SnapshotSchema {
                     && snapshot.name().equals(currentStateName);
             return isOwn ? Usability.USABLE : Usability.UNUSABLE;
         }
-        JavaType type = states.typeOf(snapshot.name());
-        if (type == null) {
+        if (!states.hasVersion(snapshot.name())) {
             return Usability.UNUSABLE;
         }
         boolean isCurrentVersion = snapshot.name().equals(currentStateName);
@@ -109,7 +116,7 @@ public final class SnapshotSchema {
         }
         boolean hasSameApplyVersion =
                 (storedFingerprint == null ? "1-" : storedFingerprint).startsWith(applyVersionPrefix);
-        ComponentMatch match = ComponentMatch.compare(type, snapshot.cbor());
+        ComponentMatch match = matchOf(snapshot);
         if (!isCurrentVersion) {
             return hasSameApplyVersion && match != ComponentMatch.MISSING
                     ? Usability.USABLE_AFTER_UPCAST
@@ -129,6 +136,23 @@ public final class SnapshotSchema {
      */
     boolean isUsableWithoutEvents(EncodedValue snapshot) {
         return usabilityOf(snapshot, applyVersionPrefix + "another") != Usability.UNUSABLE;
+    }
+
+    ComponentMatch matchOf(EncodedValue snapshot) {
+        try {
+            Decoded decoded = states.read(snapshot);
+            if (!decoded.absent().isEmpty()) {
+                return ComponentMatch.MISSING;
+            }
+            return decoded.ignored().isEmpty() ? ComponentMatch.EXACT : ComponentMatch.EXTRA;
+        } catch (UnserializableMessage unreadable) {
+            return ComponentMatch.MISSING;
+        }
+    }
+
+    /** Decodes a snapshot as {@link TypeProtocol#readExactly} does an event. */
+    public Decoded readExactly(EncodedValue snapshot) {
+        return states.readExactly(snapshot);
     }
 
     private static String hashSchema(String entityTypeName, JavaType stateType) {

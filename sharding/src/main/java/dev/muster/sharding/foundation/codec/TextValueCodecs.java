@@ -79,14 +79,6 @@ public final class TextValueCodecs {
                 .allMatch(type -> parserOf(type).apply(text).isPresent());
     }
 
-    /** Returns whether decoding keeps all of a text. An {@code Instant}, for one, accepts an offset and discards it. */
-    public static boolean isExactText(String typeName, String text) {
-        return FORMATS.stream()
-                .filter(format -> format.type().getSimpleName().equals(typeName))
-                .allMatch(
-                        format -> parseIfValid(format, text).map(format::format).equals(Optional.of(text)));
-    }
-
     static Set<Class<?>> supportedTypes() {
         return FORMATS.stream().map(TextFormat::type).collect(Collectors.toUnmodifiableSet());
     }

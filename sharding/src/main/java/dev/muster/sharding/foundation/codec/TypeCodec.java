@@ -1,5 +1,13 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.membership.log.MutedThreads;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -27,12 +35,19 @@ public final class TypeCodec {
     /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
     private static final int MAX_UNVERIFIED_BYTES = 256;
 
+    private static final Logger LOG = OneLineLogger.of(TypeCodec.class);
+    private static final ClassValue<AtomicBoolean> HAS_WARNED_OF_ORDER = new ClassValue<>() {
+        @Override
+        protected AtomicBoolean computeValue(Class<?> type) {
+            return new AtomicBoolean();
+        }
+    };
+
     private final JavaType type;
     private final String description;
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
-    private volatile @Nullable ObjectReader strictReader;
-    private volatile @Nullable ReadBackCheck readBackCheck;
+    private volatile @Nullable ObjectWriter markingWriter;
     private volatile @Nullable ValueShape shape;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
@@ -90,6 +105,11 @@ public final class TypeCodec {
         return describer.describe(type, description) + "\n" + String.join("\n", describer.comparableLines());
     }
 
+    /** Returns whether a value can be changed in place, as one with a collection can. */
+    public boolean isMutable() {
+        return !SchemaDescriber.isDeeplyImmutable(type);
+    }
+
     JavaType type() {
         return type;
     }
@@ -100,7 +120,22 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
-        return encode(value, MAX_UNVERIFIED_BYTES);
+        return encode(writer(), value, MAX_UNVERIFIED_BYTES);
+    }
+
+    /** Encodes a value that is known to be read back whole. */
+    Cbor encodeReadable(@Nullable Object value) {
+        return encode(writer(), value, Integer.MAX_VALUE);
+    }
+
+    /** Encodes a request that is going to be sent, with its {@link PresenceMarks}. */
+    Cbor encodeWithMarks(Object request) {
+        ObjectWriter cached = markingWriter;
+        if (cached == null) {
+            cached = PresenceMarks.writerFor(type);
+            markingWriter = cached;
+        }
+        return encode(cached, request, MAX_UNVERIFIED_BYTES);
     }
 
     /**
@@ -109,35 +144,51 @@ public final class TypeCodec {
      * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
      */
     public Cbor encodeForStorage(@Nullable Object value) {
-        Cbor encoded = encode(value, Integer.MAX_VALUE); // The check below covers the limits of the parser.
+        Cbor encoded = encodeReadable(value); // Decoding applies the limits of the parser.
+        Optional<Difference> loss;
         try {
-            if (!readBackCheck().isCertainlyReadable(value)) {
-                requireReadBackWhole(encoded);
-            }
-            return encoded;
-        } catch (IOException overLimit) {
-            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(overLimit), overLimit);
-        } catch (ReadBackCheck.DataLossException loss) {
-            throw new UnserializableMessage(description + " would not be read back whole: " + loss.getMessage(), loss);
+            loss = findLoss(value, decode(encoded));
         } catch (RuntimeException unreadable) {
+            if (unreadable.getCause() instanceof StreamConstraintsException overLimit) {
+                throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(overLimit), overLimit);
+            }
             throw new UnserializableMessage(
                     description + " cannot be decoded once it is stored: " + DecodeFailures.describe(unreadable),
                     unreadable);
         }
-    }
-
-    /** Elements of different classes, which an unchecked cast can put in one set or map, may be decoded as equal. */
-    private void requireReadBackWhole(Cbor encoded) throws IOException, ReadBackCheck.DataLossException {
-        int tokens = readAllTokens(encoded.bytes());
-        if (readAllTokens(encode(decode(encoded), Integer.MAX_VALUE).bytes()) < tokens) {
-            throw new ReadBackCheck.DataLossException(
-                    "decoding drops a part of it, such as an element or a key of the wrong class");
+        if (loss.isPresent()) {
+            Component lost = loss.get().component();
+            throw new UnserializableMessage(description + " would not be read back whole: "
+                    + (lost == null ? "it" : "the component " + lost.name() + " of " + lost.ownerName())
+                    + " changes. If a constructor changes it each time, move that to a factory method. If it has a set"
+                    + " or a map whose entries equals or compareTo does not distinguish, change that method or use a"
+                    + " List");
         }
+        return encoded;
     }
 
-    private Cbor encode(@Nullable Object value, int maxUnverifiedBytes) {
+    /** A constructor may reorder a list. That deserves a warning only if the new order does not stay. */
+    private Optional<Difference> findLoss(@Nullable Object value, @Nullable Object copy) {
+        if (ReadBackComparison.findDifference(value, copy, false).isEmpty()) {
+            return Optional.empty();
+        }
+        ReadBackComparison.findDifference(copy, decode(encode(copy)), false)
+                .filter(again -> ReadBackComparison.findDifference(value, copy, true).isEmpty())
+                .map(Difference::component)
+                .filter(list -> !HAS_WARNED_OF_ORDER.get(list.field().getDeclaringClass()).getAndSet(true))
+                .ifPresent(list -> LOG.warn(
+                        MutedThreads.NEVER_MUTED,
+                        "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"
+                                + " is read back in another order. If the order matters, sort by a total order or"
+                                + " move that code to a factory method.",
+                        list.ownerName(),
+                        list.name()));
+        return ReadBackComparison.findDifference(value, copy, true);
+    }
+
+    private Cbor encode(ObjectWriter objectWriter, @Nullable Object value, int maxUnverifiedBytes) {
         try {
-            byte[] bytes = writer().writeValueAsBytes(GenericRoot.wrap(type, value));
+            byte[] bytes = objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
                 throw new UnserializableMessage(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
@@ -153,7 +204,8 @@ public final class TypeCodec {
     }
 
     /**
-     * Decodes a value, and ignores components that this release does not have. Returns null if the bytes encode null.
+     * Decodes a value that the rules for releases do not cover, and ignores components that this release does not
+     * have. Returns null if the bytes encode null.
      *
      * @throws UnserializableMessage if the bytes are not a value of this type
      */
@@ -167,13 +219,35 @@ public final class TypeCodec {
                 .equals(CanonicalEncoding.encode(this, Objects.requireNonNull(decode(encoded))));
     }
 
-    /** Returns whether the bytes can be decoded to a value other than null, in which every set keeps its elements. */
-    boolean isDecodable(Cbor encoded) {
+    /**
+     * Decodes a value that another release may have written.
+     *
+     * @throws UnserializableMessage if the bytes are not a value of this type
+     */
+    Decoded read(String storedName, Cbor encoded) {
+        return read(reader(), storedName, encoded);
+    }
+
+    /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */
+    Decoded readExactly(String storedName, Cbor encoded) {
         try {
-            return decode(MergeDetector.readerFor(type), encoded) != null;
+            return read(ChangeDetector.readerFor(type), storedName, encoded);
         } catch (UnserializableMessage unreadable) {
-            return false;
+            Decoded failed = new Decoded(storedName);
+            failed.addChange(DecodeFailures.describe(unreadable));
+            return failed;
         }
+    }
+
+    /** Returns whether this type can hold a value that was stored as another type. */
+    public boolean canHold(JsonNode value) {
+        return (value.isTextual() || !type.hasRawClass(String.class))
+                && readExactly("", WireCodec.encodeTree(value)).change().isEmpty();
+    }
+
+    private Decoded read(ObjectReader objectReader, String storedName, Cbor encoded) {
+        Decoded decoded = new Decoded(storedName);
+        return decoded.withValue(decode(objectReader.withAttribute(Decoded.class, decoded), encoded));
     }
 
     /**
@@ -184,14 +258,22 @@ public final class TypeCodec {
      */
     @Nullable
     Object decodeStrict(Cbor encoded) {
+        Decoded decoded;
         try {
-            return decode(strictReader(), encoded);
+            decoded = read("", encoded);
         } catch (UnserializableMessage unreadable) {
             if (isSchemaMismatch(unreadable.getCause())) {
                 throw new ReleaseMismatchException(String.valueOf(unreadable.getMessage()), unreadable);
             }
             throw unreadable;
         }
+        Optional<String> loss = decoded.findIgnored(Decoded.Ignored::hasValue)
+                .map(lost -> lost.recordName() + " has no component [" + lost.name() + "], which has a value")
+                .or(decoded::change);
+        if (loss.isPresent()) {
+            throw new ReleaseMismatchException(description + " cannot be decoded: " + loss.get());
+        }
+        return decoded.valueEvenIfPartial();
     }
 
     private @Nullable Object decode(ObjectReader objectReader, Cbor encoded) {
@@ -204,7 +286,7 @@ public final class TypeCodec {
 
     /**
      * Returns whether the bytes were well formed but did not match the type: an unknown enum constant, sealed subtype
-     * or component, or a number that is too large.
+     * or type, or a number that is too large.
      */
     private static boolean isSchemaMismatch(@Nullable Throwable failure) {
         return failure instanceof MismatchedInputException
@@ -216,12 +298,8 @@ public final class TypeCodec {
         return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
     }
 
-    /**
-     * Reads every token as {@link #decode} would, and returns their number. This enforces the limits of the parser,
-     * because Jackson's writer limits only the nesting depth.
-     */
-    private static int readAllTokens(byte[] bytes) throws IOException {
-        int count = 0;
+    /** Enforces the limits of the parser, because Jackson's writer limits only the nesting depth. */
+    private static void readAllTokens(byte[] bytes) throws IOException {
         try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
                 if (token == JsonToken.VALUE_STRING) {
@@ -229,19 +307,8 @@ public final class TypeCodec {
                 } else if (token.isNumeric()) {
                     in.getNumberValue();
                 }
-                count++;
             }
         }
-        return count;
-    }
-
-    private ReadBackCheck readBackCheck() {
-        ReadBackCheck cached = readBackCheck;
-        if (cached == null) {
-            cached = new ReadBackCheck(type);
-            readBackCheck = cached;
-        }
-        return cached;
     }
 
     private ObjectWriter writer() {
@@ -258,15 +325,6 @@ public final class TypeCodec {
         if (cached == null) {
             cached = Mappers.of(type).wire().readerFor(type);
             reader = cached;
-        }
-        return cached;
-    }
-
-    private ObjectReader strictReader() {
-        ObjectReader cached = strictReader;
-        if (cached == null) {
-            cached = reader().withHandler(new UnknownComponentHandler());
-            strictReader = cached;
         }
         return cached;
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Objects;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
@@ -240,6 +241,25 @@ public final class TypeProtocol {
         return new EncodedValue(requestType.name(), requestType.request().encode(request));
     }
 
+    /** Encodes a request for another node, whose release may lack some of its components. */
+    public EncodedValue encodeSentRequest(Object request) {
+        RequestType requestType = requests.getByClass(request.getClass());
+        return new EncodedValue(requestType.name(), requestType.request().encodeWithMarks(request));
+    }
+
+    /** Returns the names of the components of a stored request that look empty, but have a value. */
+    Set<String> findMarkedComponents(EncodedValue stored) {
+        if (!schema.readableRequestNames().contains(stored.name())) {
+            return Set.of(); // A forwarder passes on what another release has encoded.
+        }
+        TypeCodec codec = requests.getByWireName(stored).request();
+        try {
+            return PresenceMarks.findMarkedNames(codec.encodeWithMarks(Objects.requireNonNull(codec.decode(stored.cbor()))));
+        } catch (UnserializableMessage fromOtherRelease) {
+            return Set.of();
+        }
+    }
+
     /** Encodes an outbox message or a reminder, which must be read back whole. */
     public EncodedValue encodeStoredRequest(Object request) {
         RequestType requestType = requests.getByClass(request.getClass());
@@ -344,8 +364,9 @@ public final class TypeProtocol {
         }
     }
 
-    public @Nullable Object decodeReply(Class<?> request, Cbor reply) {
-        return requests.getByClass(request).reply().decode(reply);
+    public Decoded decodeReply(Class<?> request, Cbor reply) {
+        RequestType type = requests.getByClass(request);
+        return type.reply().read(type.name(), reply);
     }
 
     /**
@@ -378,7 +399,7 @@ public final class TypeProtocol {
                 ? newEvents
                 : newEvents.stream()
                         .map(event ->
-                                mutableEvents.contains(event.getClass()) ? decodeEvent(encodeEvent(event)) : event)
+                                mutableEvents.contains(event.getClass()) ? decodeEvent(encodeEvent(event)).valueEvenIfPartial() : event)
                         .toList();
     }
 
@@ -393,7 +414,7 @@ public final class TypeProtocol {
         return downcast == null
                 ? null
                 : events.encodeLegacy(
-                        WireNames.nameOf(downcast.legacy()), downcast.function().apply(event));
+                        WireNames.nameOf(downcast.legacy()), downcast.legacy(), downcast.function().apply(event));
     }
 
     /** Downcasts the state and encodes the result; returns null if it has no downcast. */
@@ -402,11 +423,11 @@ public final class TypeProtocol {
         Downcast downcast = downcasts.get(DurableEntity.class);
         return downcast == null
                 ? null
-                : states.encodeLegacy(name, downcast.function().apply(state));
+                : states.encodeLegacy(name, downcast.legacy(), downcast.function().apply(state));
     }
 
     /** Decodes a stored event of any version, and upcasts it to the current one. */
-    public Object decodeEvent(EncodedValue stored) {
+    public Decoded decodeEvent(EncodedValue stored) {
         return events.decodeAndUpcast(stored);
     }
 
@@ -435,7 +456,11 @@ public final class TypeProtocol {
     }
 
     public EncodedValue encodeState(Object value) {
-        return states.encodeCurrent(name, value);
+        if (process == null) {
+            return states.encodeCurrent(name, value);
+        }
+        process.requireReadable(value);
+        return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
     }
 
     /** Encodes a state only to show or measure it, so it need not be read back whole. */
@@ -445,10 +470,6 @@ public final class TypeProtocol {
 
     StoredPart parseState(EncodedValue stored) {
         return states.parse(stored);
-    }
-
-    StoredPart parseEvent(EncodedValue stored) {
-        return events.parse(stored);
     }
 
     /** Returns whether the upcast of a downcast event, or of the state of a durable entity, gives the original back. */
@@ -464,24 +485,26 @@ public final class TypeProtocol {
     }
 
     /** Decodes a stored state of any version, and upcasts it to the current one. */
-    public Object decodeState(EncodedValue stored) {
+    public Decoded decodeState(EncodedValue stored) {
         return states.decodeAndUpcast(stored);
     }
 
-    /** Returns whether a stored event, or the stored state of a durable entity, can be decoded. No upcast runs. */
-    public boolean isDecodable(EncodedValue stored) {
-        return (isEventSourced ? events : states).isDecodable(stored);
+    /**
+     * Decodes a stored event, or the stored state of a durable entity, and also reports every changed value and a
+     * failure. No upcast runs. This is too slow for anything but a check at startup.
+     */
+    public Decoded readExactly(EncodedValue stored) {
+        return (isEventSourced ? events : states).readExactly(stored);
     }
 
-    /** Returns whether a stored request that this release has can be decoded without merging the elements of a set. */
-    public boolean isDecodableRequest(EncodedValue stored) {
-        return requests.getByWireName(stored).request().isDecodable(stored.cbor());
+    /** Does the same as {@link #readExactly} for a stored request that this release has. */
+    public Decoded readRequestExactly(EncodedValue stored) {
+        return requests.getByWireName(stored).request().readExactly(stored.name(), stored.cbor());
     }
 
-    /** Returns the same as {@link #isDecodableRequest} for the stored reply to a request. */
-    public boolean isDecodableReply(EncodedValue request, Cbor reply) {
-        TypeCodec codec = requests.getByWireName(request).reply();
-        return codec.isDecodable(reply) || WireCodec.readTree(reply.bytes()).isNull();
+    /** Does the same as {@link #readExactly} for the stored reply to a request. */
+    public Decoded readReplyExactly(EncodedValue request, Cbor reply) {
+        return requests.getByWireName(request).reply().readExactly(request.name(), reply);
     }
 
     /** Returns the snapshot schema. The entity type must be event sourced. */

@@ -101,10 +101,25 @@ final class VersionedCodec {
         return describer.comparableLines();
     }
 
-    /** Returns whether a stored value can be decoded as its own version. No upcast runs. */
-    boolean isDecodable(EncodedValue stored) {
+    /** Decodes a stored value as its own version, with the {@link ChangeDetector}. No upcast runs. */
+    Decoded readExactly(EncodedValue stored) {
         Version registered = byName.get(stored.name());
-        return registered != null && registered.decoder().isDecodable(stored.cbor());
+        Decoded decoded = registered == null
+                ? new Decoded(stored.name())
+                : registered.decoder().readExactly(stored.name(), stored.cbor());
+        if (decoded.valueEvenIfPartial() == null) {
+            decoded.addChange(describe(stored.name()) + " cannot be read");
+        }
+        return decoded;
+    }
+
+    /** Decodes a value of a version that this release has, without upcasting it. */
+    Decoded read(EncodedValue stored) {
+        Version registered = byName.get(stored.name());
+        if (registered == null) {
+            throw new UnserializableMessage(entityTypeName + " has no " + kind + " [" + stored.name() + "]");
+        }
+        return registered.decoder().read(stored.name(), stored.cbor());
     }
 
     boolean canDecode(Class<?> type) {
@@ -131,8 +146,8 @@ final class VersionedCodec {
     }
 
     /** Encodes the result of a downcast. */
-    EncodedValue encodeLegacy(String baseName, Object value) {
-        String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
+    EncodedValue encodeLegacy(String baseName, Class<?> legacy, Object value) {
+        String name = versionedName(baseName, WireNames.versionOf(legacy));
         Version registered = byName.get(name);
         if (registered == null || !registered.type().getRawClass().isInstance(value)) {
             throw new UnserializableMessage(entityTypeName + " has no earlier " + kind + " "
@@ -142,18 +157,16 @@ final class VersionedCodec {
     }
 
     /**
-     * Decodes a value of any version and upcasts it to the current one. If the upcast of an event returns null, so does
-     * this method, because applications drop obsolete events that way.
+     * Decodes a value of any version and upcasts it to the current one. If the upcast of an event returns null, so is
+     * the value, because applications drop obsolete events that way.
      *
      * @throws UnserializableMessage if decoding fails, or if the upcast of a state returns null, which would look like
      *     a state that was never stored
      */
-    Object decodeAndUpcast(EncodedValue stored) {
-        Version registered = byName.get(stored.name());
-        if (registered == null) {
-            throw new UnserializableMessage(entityTypeName + " has no " + kind + " [" + stored.name() + "]");
-        }
-        Object value = registered.decoder().decode(stored.cbor());
+    Decoded decodeAndUpcast(EncodedValue stored) {
+        Decoded decoded = read(stored);
+        Version registered = Objects.requireNonNull(byName.get(stored.name()));
+        Object value = decoded.valueEvenIfPartial();
         if (value == null) {
             throw new UnserializableMessage(describe(stored.name()) + " is null");
         }
@@ -163,7 +176,7 @@ final class VersionedCodec {
                     + WireNames.displayName(registered.type().getRawClass()) + " has returned null for "
                     + describe(stored.name()));
         }
-        return current;
+        return decoded.withValue(current);
     }
 
     /** Parses a value of a version that this release has, without upcasting it. */
@@ -174,16 +187,13 @@ final class VersionedCodec {
     /** Returns whether decoding and upcasting {@code legacy} gives the value back that {@code current} encodes. */
     boolean restores(EncodedValue legacy, EncodedValue current) {
         Version registered = Objects.requireNonNull(byName.get(current.name()));
-        Object restored = decodeAndUpcast(legacy);
+        Object restored = decodeAndUpcast(legacy).valueEvenIfPartial();
         return registered.type().getRawClass().isInstance(restored)
                 && registered.encoder().encodesTo(restored, current.cbor());
     }
 
-    /** Returns the type that a stored name is decoded as, or null if the name is unknown. */
-    @Nullable
-    JavaType typeOf(String name) {
-        Version registered = byName.get(name);
-        return registered == null ? null : registered.type();
+    boolean hasVersion(String name) {
+        return byName.containsKey(name);
     }
 
     private String describe(String name) {

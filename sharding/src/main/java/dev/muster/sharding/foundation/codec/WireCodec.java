@@ -1,5 +1,14 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Map;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.cfg.SerializerFactoryConfig;
+import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.ser.BeanSerializerFactory;
+import com.fasterxml.jackson.databind.ser.SerializerFactory;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -76,7 +85,7 @@ public final class WireCodec {
      */
     public static void warmUp() {
         TypeCodec codec = TypeCodec.of(WarmUpSample.class);
-        codec.decodeStrict(codec.encode(new WarmUpSample(0, "", List.of())));
+        codec.decodeStrict(codec.encodeWithMarks(new WarmUpSample(0, "", List.of())));
     }
 
     public static TypeFactory typeFactory() {
@@ -137,9 +146,11 @@ public final class WireCodec {
         TextValueCodecs.registerAll(values);
         values.addAbstractTypeMapping(Set.class, LinkedHashSet.class); // preserves the sender's order
         ObjectMapper mapper = new ObjectMapper(factory);
+        mapper.setSerializerFactory(new RecordsAsBeans(null));
         mapper.configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
         mapper.registerModule(values);
         mapper.registerModule(new OptionalModule());
+        mapper.registerModule(new RecordModule());
         mapper.registerModule(new KotlinModule());
         mapper.getSerializerProvider().setNullKeySerializer(new NullKeyRejector());
         mapper.setAnnotationIntrospector(new WireIntrospector());
@@ -152,6 +163,45 @@ public final class WireCodec {
         mapper.disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
         mapper.coercionConfigDefaults().setCoercion(CoercionInputShape.EmptyString, CoercionAction.Fail);
         return mapper;
+    }
+
+    /** It is registered before the {@link KotlinModule}, so that the latter takes precedence for {@code Unit}. */
+    private static final class RecordModule extends SimpleModule {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void setupModule(SetupContext context) {
+            context.addDeserializers(new Deserializers.Base() {
+                @Override
+                public @Nullable JsonDeserializer<?> findBeanDeserializer(
+                        JavaType type, DeserializationConfig config, BeanDescription description) {
+                    return Component.isRecordLike(type.getRawClass()) ? new RecordDeserializer(type) : null;
+                }
+            });
+        }
+    }
+
+    /** Writes the components of a record even if it implements {@code Map.Entry}, for which Jackson has a format. */
+    private static final class RecordsAsBeans extends BeanSerializerFactory {
+        private static final long serialVersionUID = 1L;
+
+        RecordsAsBeans(@Nullable SerializerFactoryConfig config) {
+            super(config);
+        }
+
+        @Override
+        public SerializerFactory withConfig(SerializerFactoryConfig config) {
+            return new RecordsAsBeans(config);
+        }
+
+        @Override
+        protected JsonSerializer<?> _createSerializer2(
+                SerializerProvider provider, JavaType type, BeanDescription bean, boolean isStatic)
+                throws JsonMappingException {
+            return type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class)
+                    ? constructBeanOrAddOnSerializer(provider, type, bean, isStatic)
+                    : super._createSerializer2(provider, type, bean, isStatic);
+        }
     }
 
     /** Rejects a null map key with a clearer message than Jackson's. */

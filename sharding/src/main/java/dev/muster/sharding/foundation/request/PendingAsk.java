@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
@@ -499,12 +500,22 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     private @Nullable Object decode(Cbor reply, boolean holdsTurn) {
         try {
-            return isPoll() || isDone() ? reply : target.protocol().decodeReply(requestClass, reply);
+            if (isPoll() || isDone()) {
+                return reply;
+            }
+            Decoded decoded = target.protocol().decodeReply(requestClass, reply);
+            return isForOutbox() ? decoded : decoded.valueEvenIfPartial();
         } finally {
             if (holdsTurn) { // The caller's callbacks may block, so they must not run in the turn.
                 asks.largeReplies().onDecoded(reply.size());
             }
         }
+    }
+
+    /** An outbox can request a reply again, so it gets the decoder's report and decides for itself. */
+    private boolean isForOutbox() {
+        RequestDelivery sent = delivery;
+        return sent != null && sent.key() instanceof OutboxMessageKey;
     }
 
     private void decodeAndSucceed(Cbor reply, boolean holdsTurn) {

@@ -111,7 +111,7 @@ public record RequestDelivery(
         if (protocol == null) {
             throw new UnserializableMessage("this node has no entity type " + entityType);
         }
-        return protocol.encodeRequest(request);
+        return protocol.encodeSentRequest(request);
     }
 
     /** Returns whether this is an ask or a tell, as opposed to a stored message or a query about one. */

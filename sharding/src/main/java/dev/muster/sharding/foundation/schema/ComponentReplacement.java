@@ -9,7 +9,7 @@ package dev.muster.sharding.foundation.schema;
  */
 public record ComponentReplacement(String recordName, String lost, String gainingRecordName, String gained) {
     /** Returns whether the component has kept its name, and so has changed its record. */
-    boolean isMove() {
+    public boolean isMove() {
         return lost.equals(gained);
     }
 }

@@ -52,6 +52,8 @@ public final class EntitySchema {
     private final SortedMap<String, SortedSet<String>> enums = new TreeMap<>();
     private final SortedMap<String, SortedSet<String>> sealedTypes = new TreeMap<>();
 
+    private String applyVersion = "1";
+
     record RequestSchema(Map<String, SchemaType> components, SchemaType reply) {}
 
     /** Returns the schema of a type without protocol lines, which accepts no requests and stores nothing. */
@@ -145,7 +147,7 @@ public final class EntitySchema {
             case "record" -> addRecord(name, body);
             case "enum" ->
                 putOrMarkAmbiguous(enums, choiceVariants, name, splitNames(body.substring(1, body.length() - 1), ","));
-            case "apply" -> {} // only serves to make the lines of different apply versions differ
+            case "apply" -> applyVersion = name;
             case "family" ->
                 putOrMarkAmbiguous(sealedTypes, choiceVariants, name, splitNames(body.replaceFirst("^ = ", ""), "\\|"));
             default -> throw new AssertionError("Unhandled kind of protocol line: " + kind);
@@ -268,6 +270,10 @@ public final class EntitySchema {
                         .forEach(subtype -> collectReachableTypes(new SchemaType(subtype, List.of()), reachable));
             }
         }
+    }
+
+    boolean hasSameApplyVersion(EntitySchema other) {
+        return applyVersion.equals(other.applyVersion);
     }
 
     public boolean isEventSourced() {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.schema;
 
+import java.util.Set;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.math.BigDecimal;
@@ -33,6 +34,8 @@ public final class ReadabilityChecker {
     /** Receives each record in the checked value. */
     private final Consumer<StoredRecord> recordListener;
 
+    private final Set<String> presentNames;
+
     private record StoredRecord(String name, Map<String, SchemaType> components, JsonNode value) {}
 
     private enum Mode {
@@ -50,7 +53,7 @@ public final class ReadabilityChecker {
 
     /** Creates a checker that also rejects the values that a replaced component or a changed type would lose. */
     public ReadabilityChecker(EntitySchema reader, List<DataRisk> risks) {
-        this(reader, Mode.LENIENT, risks, (type, text) -> true, record -> {});
+        this(reader, Mode.LENIENT, risks, (type, text) -> true, record -> {}, Set.of());
     }
 
     private ReadabilityChecker(
@@ -58,7 +61,9 @@ public final class ReadabilityChecker {
             Mode mode,
             List<DataRisk> risks,
             BiPredicate<String, String> isValidText,
-            Consumer<StoredRecord> recordListener) {
+            Consumer<StoredRecord> recordListener,
+            Set<String> presentNames) {
+        this.presentNames = presentNames;
         this.reader = reader;
         this.mode = mode;
         this.risks = risks;
@@ -68,20 +73,24 @@ public final class ReadabilityChecker {
 
     /** Returns a checker that also tests each text against the name of the scalar type that it is read as. */
     public ReadabilityChecker withTextCheck(BiPredicate<String, String> check) {
-        return new ReadabilityChecker(reader, mode, risks, check, recordListener);
+        return new ReadabilityChecker(reader, mode, risks, check, recordListener, presentNames);
     }
 
     private ReadabilityChecker withMode(Mode next) {
-        return new ReadabilityChecker(reader, next, risks, isValidText, recordListener);
+        return new ReadabilityChecker(reader, next, risks, isValidText, recordListener, presentNames);
     }
 
-    /** Describes the part of a request that makes the release reject it; empty if it accepts the request. */
-    public Optional<String> findUnreadableInRequest(String name, JsonNode request) {
+    /**
+     * Describes the part of a request that makes the release reject it; empty if it accepts the request.
+     *
+     * @param presentNames the components that have a value, even if it looks empty
+     */
+    public Optional<String> findUnreadableInRequest(String name, JsonNode request, Set<String> presentNames) {
         EntitySchema.RequestSchema requestSchema = reader.findReadableRequest(name);
         String label = "the request " + name + " of " + reader.typeName();
         return requestSchema == null
                 ? Optional.of(label)
-                : withMode(Mode.REQUEST)
+                : new ReadabilityChecker(reader, Mode.REQUEST, risks, isValidText, recordListener, presentNames)
                         .checkWhole(checker -> checker.checkRecord(
                                 EntitySchema.stripVersion(name), requestSchema.components(), request))
                         .map(part -> part + " in " + label);
@@ -132,7 +141,7 @@ public final class ReadabilityChecker {
             return check.apply(this);
         }
         List<StoredRecord> records = new ArrayList<>();
-        return check.apply(new ReadabilityChecker(reader, mode, risks, isValidText, records::add))
+        return check.apply(new ReadabilityChecker(reader, mode, risks, isValidText, records::add, presentNames))
                 .or(() -> moves.stream()
                         .filter(move -> isLostByMove(move, records))
                         .map(move -> "the component " + move.lost())
@@ -159,7 +168,8 @@ public final class ReadabilityChecker {
         if (mode == Mode.REQUEST) {
             for (Map.Entry<String, JsonNode> part : value.properties()) {
                 String name = part.getKey();
-                if (!name.equals(TYPE_PROPERTY) && !components.containsKey(name) && !isEmptyValue(part.getValue())) {
+                boolean hasValue = !isEmptyValue(part.getValue()) || (!part.getValue().isNull() && presentNames.contains(name));
+                if (hasValue && !name.equals(TYPE_PROPERTY) && !components.containsKey(name)) {
                     return Optional.of("the component " + name);
                 }
             }
@@ -190,7 +200,7 @@ public final class ReadabilityChecker {
 
     private Optional<String> checkValue(SchemaType type, JsonNode value) {
         if (value.isNull()) {
-            return Optional.empty();
+            return ScalarTypes.isPrimitive(type.name()) ? Optional.of("null as " + type) : Optional.empty();
         }
         if (mode != Mode.CHANGED_TYPE
                 && risks.stream().anyMatch(risk -> type.toString().equals(risk.changedType()))) {
@@ -209,7 +219,7 @@ public final class ReadabilityChecker {
                     : Optional.of("the value " + value + " as " + type);
         }
         if (type.isSequence() || type.isMap()) {
-            boolean isCharArray = value.isTextual() && type.toString().equals("char[]");
+            boolean isCharArray = value.isTextual() && type.isCharArray();
             if (!(type.isMap() ? value.isObject() : value.isArray() || isCharArray)) {
                 return wrongShape(type.toString());
             }
@@ -344,7 +354,7 @@ public final class ReadabilityChecker {
                         || value.isDouble()
                         || (Double.isFinite(value.doubleValue())
                                 && BigDecimal.valueOf(value.doubleValue()).compareTo(value.decimalValue()) == 0);
-            case "BigDecimal" -> true;
+            case "BigDecimal" -> value.isBigDecimal() || value.isIntegralNumber() || Double.isFinite(value.doubleValue());
             default -> isIntegral(value) && fitsIntegralType(unboxedName, value.bigIntegerValue());
         };
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.schema;
 
+import java.util.List;
 import dev.muster.sharding.foundation.schema.Incompatibility.Severity;
 import java.util.Map;
 import java.util.Optional;
@@ -98,6 +99,12 @@ final class ScalarTypes {
         }
         return Optional.of(
                 from.equals("String") && TEXT_TYPES.contains(to) ? Severity.SOME_VALUES : Severity.ALL_VALUES);
+    }
+
+    /** Returns whether only the written type has null, which would be read as zero, or infinity. */
+    static boolean lacksSpecialValue(String writtenType, String readType) {
+        return (isPrimitive(readType) && !isPrimitive(writtenType))
+                || (readType.equals("BigDecimal") && List.of("float", "double").contains(unbox(writtenType)));
     }
 
     private static boolean isWidening(String from, String to) {

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class SchemaComparison {
-    private static final Set<String> PRIMITIVES =
-            Set.of("boolean", "byte", "char", "short", "int", "long", "float", "double");
     private static final String NEW_VERSION_REMEDY =
             "keep the old record under another class name with %s, give the new one the "
                     + "next version, convert the old one with %s(...), and convert the new one back with "
                     + "%s(...), so that it can be stored before all members run this release";
 
+    private static final String SNAPSHOT_REMEDY =
+            "give the state the next @Wire(version = ...), and convert the previous version with upcastState(...)";
     private static final String REQUEST_REMEDY = "give the new request a name of its own";
 
     private final EntitySchema writer;
@@ -46,6 +46,9 @@ public final class SchemaComparison {
     private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>());
     /** The reader's types that the current value can contain. */
     private EntitySchema readerTypes;
+
+    /** Whether the current value is a snapshot that no upcast converts, and whose events may be deleted. */
+    private boolean isSnapshot;
 
     /** Whether the compared types are part of an element that is read into a set. */
     private boolean isInSet;
@@ -110,6 +113,38 @@ public final class SchemaComparison {
         return comparison.overlap;
     }
 
+    /** Returns the unread components of all values that this comparison has covered. */
+    public Overlap overlap() {
+        return overlap;
+    }
+
+    /**
+     * Returns the risks in the snapshots of an event-sourced type. They apply only to entities whose events have been
+     * deleted, because any other can compute its state again.
+     *
+     * @param isRollback whether the writer is the newer release, so that the reader must not ignore its components
+     */
+    public List<DataRisk> findRisksInSnapshots(boolean isRollback) {
+        findings.clear();
+        if (writer.isEventSourced() && reader.isEventSourced() && !writer.lines().equals(reader.lines())) {
+            compareVersions(writer.states(), writer.legacyStates(), reader.states().keySet(), reader, (name, type) -> {
+                isSnapshot = reader.states().containsKey(name);
+                if (isSnapshot && writer.states().containsKey(name) && !writer.hasSameApplyVersion(reader)) {
+                    report(Severity.ALL_VALUES, "the state was computed with another applyVersion", SNAPSHOT_REMEDY);
+                }
+                compareState(name, type);
+                isSnapshot = false;
+            });
+        }
+        overlap.unread().stream()
+                .filter(component -> isRollback && !reader.declaresDropOf(component))
+                .forEach(component -> report(
+                        Severity.SOME_VALUES,
+                        "component " + component.name() + " of " + component.recordName() + " in the state is not read",
+                        "to give up its values, " + component.dropRemedy()));
+        return List.copyOf(findings);
+    }
+
     /** Returns the risks in the stored values of a request; empty if either release lacks the request. */
     public List<DataRisk> findRisksInRequest(String name) {
         return findRisksInPendingValue(
@@ -172,18 +207,18 @@ public final class SchemaComparison {
         }
         if (writer.isEventSourced()) {
             compareVersions(
-                    writer.events(), writer.legacyEvents(), reader.events().keySet(), this::compareEvent);
+                    writer.events(), writer.legacyEvents(), reader.events().keySet(), reader.storedTypes(), this::compareEvent);
         } else {
             compareVersions(
-                    writer.states(), writer.legacyStates(), reader.states().keySet(), this::compareState);
+                    writer.states(), writer.legacyStates(), reader.states().keySet(), reader.storedTypes(), this::compareState);
         }
     }
 
     /** A legacy version is stored only by a downcast, unless it is the reader's current one. */
     private <T> void compareVersions(
-            Map<String, T> current, Map<String, T> legacy, Set<String> currentInReader, BiConsumer<String, T> compare) {
+            Map<String, T> current, Map<String, T> legacy, Set<String> currentInReader, EntitySchema types, BiConsumer<String, T> compare) {
         BiConsumer<String, T> compareStored =
-                (name, form) -> compareStoredValue(name, reader.storedTypes(), () -> compare.accept(name, form));
+                (name, form) -> compareStoredValue(name, types, () -> compare.accept(name, form));
         current.forEach(compareStored);
         legacy.forEach((name, form) -> {
             maxKind = currentInReader.contains(name) ? DataRisk.Kind.EXCLUSIVE : DataRisk.Kind.UNLIKELY;
@@ -292,7 +327,7 @@ public final class SchemaComparison {
     private void compareState(String name, SchemaType type) {
         SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
-            compareTypes(new Location("the state", newVersionRemedy(name, "upcastState")), type, readType);
+            compareTypes(new Location("the state", writer.isEventSourced() ? SNAPSHOT_REMEDY : newVersionRemedy(name, "upcastState")), type, readType);
         } else {
             report(
                     Severity.ALL_VALUES,
@@ -324,6 +359,9 @@ public final class SchemaComparison {
             SchemaType source = written.get(name);
             if (source == null) {
                 noteChange(new ComponentChange(location, recordName, name, false, maxKind), read.keySet());
+            }
+            if (source == null && isSnapshot) {
+                report(Severity.ALL_VALUES, location.component(name).description() + " is not stored", location.remedy());
             }
             if (type.isRequired() && (source == null || source.isNullable())) {
                 report(
@@ -364,7 +402,7 @@ public final class SchemaComparison {
             if (storedName != null && !read.contains(name)) {
                 UnreadComponent component = new UnreadComponent(storedName, recordName, name);
                 overlap.unread().add(component);
-                if (!PRIMITIVES.contains(type.name())) {
+                if (!ScalarTypes.isPrimitive(type.name())) {
                     overlap.nullable().add(component);
                 }
             }
@@ -448,11 +486,16 @@ public final class SchemaComparison {
         if (writer.isScalar(written) && reader.isScalar(read)) {
             ScalarTypes.conversionLoss(written.name(), read.name())
                     .ifPresent(severity -> reportTypeChange(location, severity, written, read));
+            if (storedName != null && ScalarTypes.lacksSpecialValue(written.name(), read.name())) {
+                compareAsUnlikely(() -> reportTypeChange(location, Severity.NUMERIC_NARROWING, written, read));
+            }
             if (storedName != null
                     && written.name().equals("UUID")
                     && read.name().equals("String")) {
                 reportTypeChange(location, Severity.ALL_VALUES, written, read); // A UUID is stored as 16 bytes.
             }
+        } else if (written.isCharArray() && read.isSequence() && !read.isCharArray()) {
+            reportTypeChange(location, Severity.ALL_VALUES, written, read); // A char[] is encoded as text.
         } else if (written.isSequence() && read.isSequence()) {
             if (read.isSet() && (!written.isSet() || (read.isSortedSet() && !written.isSortedSet()))) {
                 reportMerge(
@@ -501,7 +544,8 @@ public final class SchemaComparison {
 
     /**
      * The protocol lines do not show which description of an ambiguous name applies where. Each one that the reader
-     * stores is compared with itself if the writer has it, and otherwise with the closest one that only the writer has.
+     * stores is compared with itself if the writer has it, and otherwise with its closest likely predecessor. Any other
+     * pair of a changed description is an unlikely risk, which the decoder settles with the stored values.
      */
     private <T> void compareVariants(
             BiFunction<EntitySchema, String, List<T>> variants,
@@ -509,21 +553,23 @@ public final class SchemaComparison {
             SchemaType read,
             BiConsumer<T, T> compare) {
         List<T> sources = variants.apply(writer, written.name());
+        List<T> targets = variants.apply(readerTypes, read.name());
         List<T> removed = new ArrayList<>(sources);
         removed.removeAll(variants.apply(reader, read.name()));
-        for (T target : variants.apply(readerTypes, read.name())) {
-            if (sources.contains(target)) {
+        // The only description that can apply here must have replaced one, even if that is still in use elsewhere.
+        List<T> predecessors = removed.isEmpty() && targets.size() == 1 ? sources : removed;
+        for (T target : targets) {
+            boolean isUnchanged = sources.contains(target);
+            if (isUnchanged) {
                 compare.accept(target, target);
-            } else if (!removed.isEmpty()) {
+            } else if (!predecessors.isEmpty()) {
                 compare.accept(
                         Collections.min(
-                                removed,
+                                predecessors,
                                 Comparator.comparingInt(source -> countFindings(() -> compare.accept(source, target)))),
                         target);
-            } else {
-                // The target is a new type, or its former description is still in use elsewhere.
-                compareAsUnlikely(() -> sources.forEach(source -> compare.accept(source, target)));
             }
+            compareAsUnlikely(() -> (isUnchanged ? removed : sources).forEach(source -> compare.accept(source, target)));
         }
     }
 

@@ -94,6 +94,10 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         return isArray() && arguments.get(0).name().equals("byte");
     }
 
+    boolean isCharArray() {
+        return isArray() && arguments.get(0).name().equals("char");
+    }
+
     boolean isMap() {
         return MAP_NAMES.contains(name) && arguments.size() == 2;
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
@@ -23,7 +24,7 @@ public final class Feeds {
         Subscriptions.Source source =
                 new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass);
         Function<Cbor, R> decoder =
-                reply -> (R) Objects.requireNonNull(target.protocol().decodeReply(queryClass, reply));
+                reply -> (R) Objects.requireNonNull(target.protocol().decodeReply(queryClass, reply).valueEvenIfPartial());
         return subscriber -> target.subscriptions()
                 .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
     }
@@ -33,8 +34,9 @@ public final class Feeds {
     public static <V> Feed<V> events(PollTarget target) {
         return sequence(target, Subscriptions.Kind.EVENTS, Object.class, (position, stored) -> {
             // An upcast may return null, which readers of the event log also see as a gap.
-            V event = (V) target.protocol().decodeEvent(stored);
-            return event == null
+            Decoded decoded = target.protocol().decodeEvent(stored);
+            V event = (V) decoded.valueEvenIfPartial();
+            return event == null || target.rollout().findNewerInEvent(target.protocol(), decoded).isPresent()
                     ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
                     : new Update.Item<>(position, event);
         });

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -15,8 +16,7 @@ public interface PollTarget {
 
     TypeProtocol protocol();
 
-    /** Returns whether the entity's owner may run another release than this node. */
-    boolean isRolloutInProgress();
+    RolloutGuard rollout();
 
     Subscriptions subscriptions();
 

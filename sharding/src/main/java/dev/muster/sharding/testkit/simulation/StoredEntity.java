@@ -48,7 +48,7 @@ public final class StoredEntity {
         List<Object> events = new ArrayList<>();
         for (Object payload : data.history()) {
             if (payload instanceof StoredEvent stored) {
-                events.add(typeContext.protocol().decodeEvent(stored.event()));
+                events.add(typeContext.protocol().decodeEvent(stored.event()).valueEvenIfPartial());
             }
         }
         return Collections.unmodifiableList(events);
@@ -57,7 +57,7 @@ public final class StoredEntity {
     /** Returns the state that results from the committed writes, which is the initial state if there are none. */
     public Object state() {
         if (data.state().orElse(null) instanceof StoredState stored) {
-            return typeContext.protocol().decodeState(stored.state());
+            return typeContext.protocol().decodeState(stored.state()).valueEvenIfPartial();
         }
         EntityBehavior behavior = typeContext.createBehavior(id);
         events().forEach(behavior::replayEvent);
@@ -82,7 +82,7 @@ public final class StoredEntity {
         Object current = data.stateRecord().orElse(null);
         return () -> {
             boolean isCompensation = current instanceof StoredState stored
-                    && typeContext.protocol().decodeState(stored.state()) instanceof WorkflowState<?> workflow
+                    && typeContext.protocol().decodeState(stored.state()).valueEvenIfPartial() instanceof WorkflowState<?> workflow
                     && workflow.progress().phase() == SagaPhase.UNDOING
                     && workflow.progress().step().equals(step);
             return "calls a service " + (isCompensation ? "to compensate" : "at") + " the step [" + step + "]";

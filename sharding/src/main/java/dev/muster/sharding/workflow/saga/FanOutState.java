@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow.saga;
 
-import dev.muster.membership.marker.AlwaysReadable;
 import dev.muster.sharding.Wire;
 import java.util.List;
 import java.util.SortedMap;
@@ -17,7 +16,6 @@ import java.util.TreeMap;
  * @param completed the branches that have taken effect and have not been compensated, in order
  * @param isIncomplete whether a branch has ended without effect
  */
-@AlwaysReadable
 @Wire("Workflow.FanOut")
 public record FanOutState(
         int pass,

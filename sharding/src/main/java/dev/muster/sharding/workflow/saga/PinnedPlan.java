@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow.saga;
 
-import dev.muster.membership.marker.AlwaysReadable;
 import dev.muster.sharding.Wire;
 import java.util.List;
 
@@ -10,7 +9,6 @@ import java.util.List;
  * @param tags the calls that were first attempted with it
  * @param bytes the encoded plan if it is the newest pinned one, and otherwise its difference from the next newer one
  */
-@AlwaysReadable
 @Wire("Workflow.PinnedPlan")
 @SuppressWarnings("ArrayRecordComponent") // The bytes are never changed.
 public record PinnedPlan(List<String> tags, byte[] bytes) {}

@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow.saga;
 
-import dev.muster.membership.marker.AlwaysReadable;
 import dev.muster.sharding.Wire;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param isWaiting whether the current step has begun to wait for a signal, so that its condition has held
  * @param endedByDetour the visits of the round that the failure transition of the current step ends, if it is taken
  */
-@AlwaysReadable
 @Wire("Workflow.Route")
 public record RouteState(
         List<Visit> visits,

@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow.saga;
 
-import dev.muster.membership.marker.AlwaysReadable;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.Wire;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param entries the latest entries, oldest first
  * @param failure the failure that is being resolved or compensated; null if there is none
  */
-@AlwaysReadable
 @Wire("Workflow.History")
 public record SagaHistory(List<Entry> entries, @Nullable Failure failure) {
     public static final int MAX_ENTRIES = 20;

@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow.saga;
 
-import dev.muster.membership.marker.AlwaysReadable;
 import dev.muster.sharding.Wire;
 import java.util.List;
 
@@ -23,7 +22,6 @@ import java.util.List;
  * @param early the steps whose signal or result has arrived although they have not completed. A later step in this list
  *     completes as soon as it is reached. For the current step, see {@link #hasUnstoredResult}
  */
-@AlwaysReadable
 @Wire("Workflow.Progress")
 public record SagaProgress(
         SagaPhase phase,

@@ -145,7 +145,7 @@ class GeneratedReleasesTest {
         boolean isWhole;
         try {
             Object decoded =
-                    isReply ? reader.decodeReply(reader.requestClass(request), reply) : reader.decodeRequest(request);
+                    isReply ? reader.decodeReply(reader.requestClass(request), reply).valueEvenIfPartial() : reader.decodeRequest(request);
             isWhole = isWhole(money, decoded, second.form().contains("dropped"), false);
         } catch (UnserializableMessage | ReleaseMismatchException unreadable) {
             isWhole = false;
@@ -255,8 +255,8 @@ class GeneratedReleasesTest {
                 }
                 try {
                     Object decoded = stored.isEvent()
-                            ? protocol.decodeEvent(stored.encoded())
-                            : protocol.decodeState(stored.encoded());
+                            ? protocol.decodeEvent(stored.encoded()).valueEvenIfPartial()
+                            : protocol.decodeState(stored.encoded()).valueEvenIfPartial();
                     if (!isWhole(stored.value(), decoded, mayIgnoreCents, mayLackCents)) {
                         return false;
                     }

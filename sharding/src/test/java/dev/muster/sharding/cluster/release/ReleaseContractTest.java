@@ -276,7 +276,7 @@ class ReleaseContractTest {
         TypeProtocol without = TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(false)));
         TypeProtocol with = TestProtocols.of(EntityType.of(Versioned.class, () -> new Versioned(true)));
 
-        assertThat(RolloutCheck.findRolloutProblems(CART.schema().lines(), List.of(without)))
+        assertThat(RolloutCheck.findRolloutProblems(CART.schema().lines(), List.of(without), type -> false))
                 .isEmpty();
         assertThat(RolloutCheck.findMissingDowncasts(CART.schema(), without))
                 .singleElement()

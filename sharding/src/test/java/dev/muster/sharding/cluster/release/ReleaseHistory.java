@@ -47,7 +47,7 @@ final class ReleaseHistory implements AutoCloseable {
 
     private final RandomGenerator random;
     private final List<Release> releases = new ArrayList<>();
-    private final Contracts contracts = new Contracts();
+    private final MemoryContractStore contracts = new MemoryContractStore();
     private final SimulatedCluster cluster;
     private final StringBuilder trace;
     private final Map<String, Integer> counts;
@@ -113,7 +113,7 @@ final class ReleaseHistory implements AutoCloseable {
         trace.append("\ndeploy ").append(next.edition().name()).append(finishes ? "" : " as a canary");
         List<TypeProtocol> protocols = next.protocols();
         List<DataRisk> risks = contracts.current.findRisks(protocols);
-        Optional<String> refusal = new StoredDataCheck(View::new, protocols).findLoss(risks);
+        Optional<String> refusal = new StoredDataCheck(() -> new SimulatedStoreView(cluster), protocols).findLoss(risks);
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             require(
@@ -347,78 +347,5 @@ final class ReleaseHistory implements AutoCloseable {
                 manager.onOtherReleaseJoined();
             }
         }
-    }
-
-    private static final class Contracts implements ContractStore {
-        private ReleaseContract current = ReleaseContract.EMPTY;
-
-        @Override
-        public CompletionStage<StoredContract> read() {
-            return CompletableFuture.completedFuture(new StoredContract(0, current));
-        }
-
-        @Override
-        public CompletionStage<?> replace(StoredContract previous, ReleaseContract next) {
-            current = ReleaseContract.parse(next.toText());
-            return CompletableFuture.completedFuture(current);
-        }
-    }
-
-    /** The scanner reads on several threads, which the simulated store does not expect. */
-    private final class View implements StoreView {
-        private StoredData dataOf(String persistenceId) {
-            synchronized (cluster) {
-                return cluster.store().dataOf(persistenceId);
-            }
-        }
-
-        private StateIdPage idsOf(String type, Predicate<StoredData> condition) {
-            synchronized (cluster) {
-                return new StateIdPage(
-                        cluster.store().dataOfType(type).entrySet().stream()
-                                .filter(entry -> condition.test(entry.getValue()))
-                                .map(Map.Entry::getKey)
-                                .toList(),
-                        Optional.empty());
-            }
-        }
-
-        @Override
-        public Optional<Object> readState(String persistenceId) {
-            return dataOf(persistenceId).stateRecord();
-        }
-
-        @Override
-        public StateIdPage readStateIds(String entityType, Optional<String> after) {
-            return idsOf(entityType, data -> data.stateRecord().isPresent());
-        }
-
-        @Override
-        public StateIdPage readJournalIds(String entityType, Optional<String> after) {
-            return idsOf(entityType, data -> data.highestSequenceNr() > 0);
-        }
-
-        @Override
-        public Optional<SelectedSnapshot> readLatestSnapshot(String persistenceId) {
-            return dataOf(persistenceId).latestSnapshot(Long.MAX_VALUE);
-        }
-
-        @Override
-        public long readHighestSequenceNr(String persistenceId) {
-            return dataOf(persistenceId).highestSequenceNr();
-        }
-
-        @Override
-        public void replay(
-                String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> into) {
-            dataOf(persistenceId)
-                    .journal()
-                    .subMap(fromSequenceNr, true, toSequenceNr, true)
-                    .forEach((number, row) -> into.accept(
-                            PersistentRepr.apply(row.entry().payload(), number, persistenceId, "", false, null, "")));
-        }
-
-        @Override
-        public void close() {}
     }
 }

@@ -24,7 +24,7 @@ class OtherReleaseTest {
     private static final TypeProtocol NEW =
             new TypeProtocol(New.class, Set.of(New.Draw.class, New.Erase.class), new UpcastRegistry());
     private static final New.Dot PLAIN =
-            new New.Dot(7, false, 0, -0.0, new BigDecimal("0.00"), "", new byte[0], List.of(), Map.of());
+            new New.Dot(7, false, 0, -0.0, null, null, new byte[0], List.of(), Map.of());
 
     @Wire("Canvas")
     static final class Old extends Entity<Old> {
@@ -89,6 +89,8 @@ class OtherReleaseTest {
                 new New.Dot(7, false, -1, 0, null, null, new byte[0], List.of(), Map.of()),
                 new New.Dot(7, false, 0, Double.NaN, null, null, new byte[0], List.of(), Map.of()),
                 new New.Dot(7, false, 0, 0, cent, null, new byte[0], List.of(), Map.of()),
+                new New.Dot(7, false, 0, 0, new BigDecimal("0.00"), null, new byte[0], List.of(), Map.of()),
+                new New.Dot(7, false, 0, 0, null, "", new byte[0], List.of(), Map.of()),
                 new New.Dot(7, false, 0, 0, null, " ", new byte[0], List.of(), Map.of()),
                 new New.Dot(7, false, 0, 0, null, null, new byte[1], List.of(), Map.of()),
                 new New.Dot(7, false, 0, 0, null, null, new byte[0], List.of(""), Map.of()),
@@ -101,7 +103,7 @@ class OtherReleaseTest {
         assertThatExceptionOfType(ReleaseMismatchException.class)
                 .isThrownBy(() -> read(new New.Draw(1, New.Color.RED, dot)))
                 .withMessageMatching(
-                        "Old.Draw cannot be decoded: Old.Dot has no component \\[\\w+], " + "which has a value");
+                        "Old.Draw cannot be decoded: Dot has no component \\[\\w+], " + "which has a value");
     }
 
     static Stream<Request<New, ?>> unknown() {
@@ -133,6 +135,6 @@ class OtherReleaseTest {
     }
 
     private static Object read(Request<New, ?> request) {
-        return OLD.decodeRequest(NEW.encodeRequest(request));
+        return OLD.decodeRequest(NEW.encodeSentRequest(request));
     }
 }

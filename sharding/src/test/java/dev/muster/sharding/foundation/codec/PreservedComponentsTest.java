@@ -52,8 +52,8 @@ class PreservedComponentsTest {
 
         EncodedValue next = overwrite(stored, saved);
 
-        assertThat(FIRST.decodeState(next)).isEqualTo(saved);
-        assertThat(SECOND.decodeState(next))
+        assertThat(FIRST.decodeState(next).valueEvenIfPartial()).isEqualTo(saved);
+        assertThat(SECOND.decodeState(next).valueEvenIfPartial())
                 .isEqualTo(new Second.Content(new BigDecimal("20.00"), List.of(new CountedItem("tea", 0)), "EUR"));
     }
 
@@ -71,9 +71,9 @@ class PreservedComponentsTest {
         TypeProtocol renamed = TestProtocols.of(EntityType.of(Renamed.class, Renamed::new));
         List<Item> items = List.of(new Item("tea"));
 
-        assertThat(renamed.decodeState(FIRST.encodeState(new First.Content(BigDecimal.ONE, items))))
+        assertThat(renamed.decodeState(FIRST.encodeState(new First.Content(BigDecimal.ONE, items))).valueEvenIfPartial())
                 .isEqualTo(new Renamed.Content(items, BigDecimal.ONE));
-        assertThat(FIRST.decodeState(renamed.encodeState(new Renamed.Content(items, BigDecimal.TEN))))
+        assertThat(FIRST.decodeState(renamed.encodeState(new Renamed.Content(items, BigDecimal.TEN))).valueEvenIfPartial())
                 .isEqualTo(new First.Content(BigDecimal.TEN, items));
     }
 
@@ -211,7 +211,7 @@ class PreservedComponentsTest {
                 .componentHistory(first.schema(), List.of(first)));
         EncodedValue encoded = first.encodeState(next);
         return (SecondLot.State) second.decodeState(Objects.requireNonNullElse(
-                guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded));
+                guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded)).valueEvenIfPartial();
     }
 
     private static CountedItem counted(String name, int count) {
@@ -224,7 +224,7 @@ class PreservedComponentsTest {
                 new Second.Content(BigDecimal.ONE, stored, "EUR"),
                 new First.Content(
                         BigDecimal.ONE, Stream.of(names).map(Item::new).toList()));
-        return ((Second.Content) SECOND.decodeState(next)).items();
+        return ((Second.Content) SECOND.decodeState(next).valueEvenIfPartial()).items();
     }
 
     private static EncodedValue overwrite(Second.Content stored, First.Content next) {

@@ -1,5 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -132,19 +134,20 @@ class RequestVersionsTest {
 
     @Test
     void a_changed_request_is_stored_if_the_former_release_accepts_its_value() {
-        assertThatNoException().isThrownBy(() -> store(new Second.Ship(Second.Speed.NORMAL, "")));
+        assertThatNoException().isThrownBy(() -> store(new Second.Ship(Second.Speed.NORMAL, null)));
     }
 
-    @Test
-    void a_request_waits_if_a_new_component_has_a_value() {
-        assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.NORMAL, "fragile")))
+    @ParameterizedTest
+    @ValueSource(strings = {"fragile", ""})
+    void a_request_waits_if_a_new_component_has_a_value(String note) {
+        assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.NORMAL, note)))
                 .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("the component note in the request Ship of Shop");
     }
 
     @Test
     void a_request_waits_if_it_has_a_new_constant() {
-        assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.EXPRESS, "")))
+        assertThatThrownBy(() -> store(new Second.Ship(Second.Speed.EXPRESS, null)))
                 .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("EXPRESS of Speed in the request Ship of Shop");
     }
@@ -175,7 +178,7 @@ class RequestVersionsTest {
     }
 
     private static RolloutGuard besideFirst() {
-        Map<String, EntitySchema> own = Map.of("Shop", SECOND.schema());
+        Map<String, TypeProtocol> own = Map.of("Shop", SECOND);
         RolloutGuard rollout = new RolloutGuard();
         rollout.setOtherReleases(List.of(new OtherRelease(own, Map.of("Shop", FIRST.schema()))));
         return rollout;

@@ -81,7 +81,7 @@ class VersionedCodecTest {
             throws NotSerializableException {
         StoredEvent event = (StoredEvent) SERIALIZER.fromBinary(HexFormat.of().parseHex(stored), "E");
 
-        assertThat(PURSE.decodeEvent(event.event())).hasToString(read);
+        assertThat(PURSE.decodeEvent(event.event()).valueEvenIfPartial()).hasToString(read);
     }
 
     @ParameterizedTest(name = "{0} => {1}")
@@ -93,7 +93,7 @@ class VersionedCodecTest {
             throws NotSerializableException {
         StoredState state = (StoredState) SERIALIZER.fromBinary(HexFormat.of().parseHex(stored), "S");
 
-        assertThat(PURSE.decodeState(state.state())).hasToString(read);
+        assertThat(PURSE.decodeState(state.state()).valueEvenIfPartial()).hasToString(read);
     }
 
     @Test
@@ -113,7 +113,7 @@ class VersionedCodecTest {
     @Test
     void an_event_of_a_later_version_is_rejected() {
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> PURSE.decodeEvent(new EncodedValue("Added@4", new Cbor(new byte[] {(byte) 0xa0}))))
+                .isThrownBy(() -> PURSE.decodeEvent(new EncodedValue("Added@4", new Cbor(new byte[] {(byte) 0xa0}))).valueEvenIfPartial())
                 .withMessage("Purse has no event [Added@4]");
     }
 

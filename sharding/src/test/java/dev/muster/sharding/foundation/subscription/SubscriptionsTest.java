@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Feed;
@@ -218,8 +219,8 @@ class SubscriptionsTest {
         }
 
         @Override
-        public boolean isRolloutInProgress() {
-            return false;
+        public RolloutGuard rollout() {
+            return new RolloutGuard();
         }
 
         @Override

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class ReadBackCheckTest {
+class ReadBackTest {
     sealed interface Value {}
 
     record Prices(SortedSet<BigDecimal> all) implements Value {}
@@ -197,10 +197,63 @@ class ReadBackCheckTest {
         assertThat(CODEC.encode(CODEC.decode(stored)).size()).isEqualTo(stored.size());
     }
 
+    record Pairing(String key, Long value) implements Map.Entry<String, Long> {
+        @Override
+        public String getKey() {
+            return key;
+        }
+
+        @Override
+        public Long getValue() {
+            return value;
+        }
+
+        @Override
+        public Long setValue(Long other) {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    record Sku(String text) {
+        public static Sku valueOf(String text) {
+            return new Sku(text + "?");
+        }
+
+        public static Sku fromString(String text) {
+            return new Sku(text + "!");
+        }
+    }
+
+    record Item(Pairing pairing, Sku sku) {}
+
     @Test
-    void an_ordinary_value_needs_no_decoding() throws Exception {
-        assertThat(new ReadBackCheck(CODEC.type()).isCertainlyReadable(nest(new NonEmpty(List.of("a")))))
-                .isTrue();
+    void the_other_methods_of_a_record_do_not_change_its_encoding() {
+        TypeCodec codec = TypeCodec.of(Item.class);
+        Item item = new Item(new Pairing("tea", 7L), new Sku("tea"));
+
+        assertThat(codec.decode(codec.encodeForStorage(item))).isEqualTo(item);
+    }
+
+    record Account(String id, long cents) {
+        Account {
+            cents *= 100;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Account that && id.equals(that.id);
+        }
+
+        @Override
+        public int hashCode() {
+            return id.hashCode();
+        }
+    }
+
+    @Test
+    void refuses_a_change_that_equals_ignores_and_names_the_component() {
+        assertThatThrownBy(() -> TypeCodec.of(Account.class).encodeForStorage(new Account("a", 1)))
+                .hasMessageContaining("the component cents of ReadBackTest.Account changes");
     }
 
     @Test

@@ -1,0 +1,148 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonParser.NumberType;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
+import com.fasterxml.jackson.dataformat.cbor.CBORParser;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Array;
+import java.lang.reflect.Method;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Marks the components of a sent request that look empty but have a value, such as {@code Optional.of(false)}. A release
+ * that lacks the component could not tell it from a primitive that was left false, which it may ignore.
+ *
+ * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored values have no marks, because the release
+ * contract has the types of their components.
+ */
+final class PresenceMarks extends BeanSerializerModifier {
+    private static final long serialVersionUID = 1L;
+    private static final int TAG = 0x4D55;
+    private static final SimpleModule MARKING = new SimpleModule().setSerializerModifier(new PresenceMarks());
+    private static final List<Object> EMPTY_VALUES =
+            List.of(false, "", OptionalInt.of(0), OptionalLong.of(0), OptionalDouble.of(0), URI.create(""));
+
+    static ObjectWriter writerFor(JavaType type) {
+        return Mappers.of(type).withModule(MARKING).writerFor(GenericRoot.declaredType(type));
+    }
+
+    /** Big numbers have tags of their own, and need no mark because they are never primitive. */
+    static boolean isMarked(JsonParser in) throws IOException {
+        NumberType number = in.currentToken().isNumeric() ? in.getNumberType() : null;
+        return number == NumberType.BIG_DECIMAL
+                || number == NumberType.BIG_INTEGER
+                || (in instanceof CBORParser cbor && cbor.getCurrentTag() == TAG);
+    }
+
+    static Set<String> findMarkedNames(Cbor request) {
+        Set<String> names = new HashSet<>();
+        try (JsonParser in = WireCodec.createParser(request.bytes())) {
+            while (in.nextToken() != null) {
+                if (isMarked(in)) {
+                    names.add(in.currentName());
+                }
+            }
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
+        return names;
+    }
+
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+            SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+        Class<?> owner = bean.getBeanClass();
+        List<Component> components = Component.isRecordLike(owner) ? Component.listOf(owner) : List.of();
+        for (int index = 0; index < components.size(); index++) {
+            String name = WireNames.nameOf(components.get(index));
+            int defaultIndex = !owner.isRecord() && KotlinClass.of(owner).hasDefault(index) ? index : -1;
+            if (defaultIndex >= 0 || isAbsenceNull(components.get(index))) {
+                properties.replaceAll(plain -> plain.getName().equals(name) ? new Marker(plain, defaultIndex) : plain);
+            }
+        }
+        return properties;
+    }
+
+    /** An empty collection is the usual way to pass nothing, unless the component is declared as nullable. */
+    private static boolean isAbsenceNull(Component component) {
+        Class<?> type = component.field().getType();
+        Method accessor = component.accessor();
+        if (!type.isArray() && !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
+            return !type.isPrimitive();
+        }
+        return accessor == null
+                ? component.presence() == Component.Presence.NULLABLE
+                : Nullability.of(accessor.getAnnotatedReturnType()).isNullable()
+                        || Nullability.hasNullable(accessor.getAnnotations());
+    }
+
+    private static boolean looksEmpty(@Nullable Object value) {
+        if (value instanceof String text) {
+            return text.isEmpty();
+        } else if (value == null || value instanceof BigDecimal || value instanceof BigInteger) {
+            return false;
+        } else if (value instanceof Optional<?> optional) {
+            return looksEmpty(optional.orElse(null));
+        } else if (value instanceof Number number) {
+            return number.doubleValue() == 0;
+        } else if (value instanceof Collection<?> elements) {
+            return elements.isEmpty();
+        } else if (value instanceof Map<?, ?> map) {
+            return map.isEmpty();
+        }
+        Class<?> type = value.getClass();
+        if (KotlinValueClass.isValueClass(type)) {
+            return looksEmpty(KotlinValueClass.of(type).unwrap(value));
+        } else if (Component.isRecordLike(type)) {
+            return !KotlinClass.isUnit(type) && Component.listOf(type).isEmpty();
+        }
+        return type.isArray() ? Array.getLength(value) == 0 : EMPTY_VALUES.contains(value);
+    }
+
+    private static final class Marker extends BeanPropertyWriter {
+        private static final long serialVersionUID = 1L;
+
+        /** The index of a Kotlin property that has a default, or -1. */
+        private final int defaultIndex;
+
+        Marker(BeanPropertyWriter plain, int defaultIndex) {
+            super(plain);
+            this.defaultIndex = defaultIndex;
+        }
+
+        @Override
+        public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
+            if (looksEmpty(get(owner))
+                    && !(defaultIndex >= 0 && KotlinClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
+                out.writeFieldName(getName());
+                ((CBORGenerator) out).writeTag(TAG);
+                serializeAsElement(owner, out, provider);
+            } else {
+                super.serializeAsField(owner, out, provider);
+            }
+        }
+    }
+}

@@ -1,0 +1,132 @@
+package dev.muster.sharding.foundation.codec;
+
+import java.lang.reflect.Array;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a value with what the decoder has made of its encoding. Records are compared by their components, because
+ * their {@code equals} may ignore some, and arrays by their content. The class of a collection may differ. Not thread
+ * safe.
+ */
+final class ReadBackComparison {
+    private final boolean ignoresOrder;
+
+    /** The innermost component that has differed in the latest comparison of two records. */
+    private @Nullable Component differing;
+
+    private ReadBackComparison(boolean ignoresOrder) {
+        this.ignoresOrder = ignoresOrder;
+    }
+
+    /**
+     * Where two values differ.
+     *
+     * @param component null if they are not records, and contain none that differ
+     */
+    record Difference(@Nullable Component component) {}
+
+    /** @param ignoresOrder whether lists and arrays may have been reordered */
+    static Optional<Difference> findDifference(@Nullable Object before, @Nullable Object after, boolean ignoresOrder) {
+        ReadBackComparison comparison = new ReadBackComparison(ignoresOrder);
+        return comparison.isSame(before, after) ? Optional.empty() : Optional.of(new Difference(comparison.differing));
+    }
+
+    private boolean isSame(@Nullable Object before, @Nullable Object after) {
+        if (before == null || after == null) { // A null optional is read as an empty one.
+            return before == null && (after == null || OptionalModule.isEmptyOptional(after));
+        } else if (after instanceof String || after instanceof Number) {
+            return isSameScalar(before, after);
+        } else if (before instanceof Collection<?> first && after instanceof Collection<?> second) {
+            boolean mayReorder = ignoresOrder || first instanceof Set || second instanceof Set;
+            return first.size() == second.size()
+                    && (hasSameSequence(first, second) || (mayReorder && hasSameElements(first, second)));
+        } else if (before instanceof Map<?, ?> first && after instanceof Map<?, ?> second) {
+            return first.size() == second.size() && hasSameEntries(first, second);
+        } else if (before instanceof Optional<?> first && after instanceof Optional<?> second) {
+            return isSame(first.orElse(null), second.orElse(null));
+        } else if (before.getClass().isArray() && after.getClass().isArray()) {
+            return (!(before instanceof Object[]) && Objects.deepEquals(before, after))
+                    || isSame(elementsOf(before), elementsOf(after));
+        } else if (before.getClass() == after.getClass() && KotlinValueClass.isValueClass(before.getClass())) {
+            KotlinValueClass valueClass = KotlinValueClass.of(before.getClass());
+            return isSame(valueClass.unwrap(before), valueClass.unwrap(after));
+        } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
+            return hasSameComponents(before, after);
+        }
+        return isSameScalar(before, after);
+    }
+
+    /** After an unchecked cast, a value may be of another class than the declared one, as an Integer for a Long is. */
+    private static boolean isSameScalar(Object before, Object after) {
+        return after.equals(before)
+                || (before.getClass() != after.getClass() && before.toString().equals(after.toString()));
+    }
+
+    private boolean hasSameComponents(Object before, Object after) {
+        for (Component component : Component.listOf(before.getClass())) {
+            differing = null;
+            if (!isSame(component.readValue(before), component.readValue(after))) {
+                differing = Objects.requireNonNullElse(differing, component);
+                return false;
+            }
+        }
+        differing = null;
+        return true;
+    }
+
+    private static List<Object> elementsOf(Object array) {
+        return array instanceof Object[] objects
+                ? Arrays.asList(objects)
+                : IntStream.range(0, Array.getLength(array))
+                        .mapToObj(index -> Array.get(array, index))
+                        .toList();
+    }
+
+    private boolean hasSameSequence(Collection<?> before, Collection<?> after) {
+        Iterator<?> others = after.iterator();
+        for (Object element : before) {
+            if (!isSame(element, others.next())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean hasSameEntries(Map<?, ?> before, Map<?, ?> after) {
+        if (hasSameSequence(before.keySet(), after.keySet())) {
+            return hasSameSequence(before.values(), after.values());
+        }
+        Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
+        return before.entrySet().stream()
+                .allMatch(entry -> byKey.containsKey(entry.getKey()) && isSame(entry.getValue(), byKey.get(entry.getKey())));
+    }
+
+    private boolean hasSameElements(Collection<?> before, Collection<?> after) {
+        Map<@Nullable Object, Integer> unmatched = new HashMap<>();
+        after.forEach(element -> unmatched.merge(element, 1, Integer::sum));
+        for (Object element : before) {
+            Object match = element;
+            if (!unmatched.containsKey(element)) {
+                Optional<?> similar = unmatched.keySet().stream()
+                        .filter(other -> other != null && isSame(element, other))
+                        .findFirst();
+                if (similar.isEmpty()) {
+                    return false;
+                }
+                match = similar.get();
+            }
+            unmatched.computeIfPresent(match, (any, count) -> count == 1 ? null : count - 1);
+        }
+        return true;
+    }
+}

@@ -1,0 +1,186 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.deser.ResolvableDeserializer;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
+import dev.muster.sharding.foundation.codec.Component.Presence;
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import dev.muster.sharding.foundation.schema.ValueShape;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes a record, a Kotlin data class or a Kotlin object, and reports to {@link Decoded} where the bytes differ from
+ * it. Only the canonical constructor is used, whatever other methods the class has.
+ *
+ * <p>A missing component is null, 0, false or an empty optional, unless it is a Kotlin property with a default. A
+ * stored null counts as missing for a non-null Kotlin property.
+ */
+final class RecordDeserializer extends JsonDeserializer<Object> implements ResolvableDeserializer {
+    private final JavaType type;
+    private final String recordName;
+    private final List<Component> components;
+    private final Map<String, Integer> indexByName = new HashMap<>();
+
+    /** Null for a Kotlin class. */
+    private final @Nullable Constructor<?> constructor;
+
+    /** One for each component. Jackson calls {@link #resolve} before it shares this deserializer between threads. */
+    private final List<Slot> slots = new ArrayList<>();
+
+    private record Slot(JsonDeserializer<Object> deserializer, Decoded.Absent absence) {}
+
+    RecordDeserializer(JavaType type) {
+        Class<?> raw = type.getRawClass();
+        this.type = type;
+        this.recordName = WireNames.nameOf(raw);
+        this.components = Component.listOf(raw);
+        this.constructor = raw.isRecord() ? findCanonicalConstructor() : null;
+        components.forEach(component -> indexByName.put(WireNames.nameOf(component), indexByName.size()));
+    }
+
+    private Constructor<?> findCanonicalConstructor() {
+        try {
+            Constructor<?> canonical = type.getRawClass()
+                    .getDeclaredConstructor(components.stream()
+                            .map(component -> component.field().getType())
+                            .toArray(Class<?>[]::new));
+            canonical.setAccessible(true);
+            return canonical;
+        } catch (NoSuchMethodException impossible) {
+            throw new LinkageError(type + " has no canonical constructor", impossible);
+        }
+    }
+
+    @Override
+    public void resolve(DeserializationContext context) throws JsonMappingException {
+        for (Component component : components) {
+            JavaType declared = component.resolveType(type);
+            slots.add(new Slot(
+                    context.findRootValueDeserializer(declared),
+                    new Decoded.Absent(recordName, WireNames.nameOf(component), declared)));
+        }
+    }
+
+    @Override
+    public boolean isCachable() {
+        return true;
+    }
+
+    @Override
+    public Class<?> handledType() {
+        return type.getRawClass();
+    }
+
+    @Override
+    public Object deserializeWithType(JsonParser in, DeserializationContext context, TypeDeserializer typeDeserializer)
+            throws IOException {
+        return typeDeserializer.deserializeTypedFromObject(in, context);
+    }
+
+    @Override
+    public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+        // For a subtype of a sealed type, the parser is already past the type property.
+        JsonToken token = in.isExpectedStartObjectToken() ? in.nextToken() : in.currentToken();
+        if (token != JsonToken.FIELD_NAME && token != JsonToken.END_OBJECT) {
+            return context.handleUnexpectedToken(type, in);
+        }
+        @Nullable Object[] arguments = new Object[components.size()];
+        boolean[] isStored = new boolean[arguments.length];
+        for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
+            String name = in.currentName();
+            Integer index = indexByName.get(name);
+            boolean isNull = in.nextToken() == JsonToken.VALUE_NULL;
+            if (index == null) {
+                skipUnknown(name, in, context);
+            } else {
+                isStored[index] = true;
+                arguments[index] = isNull ? null : readComponent(index, in, context);
+            }
+        }
+        BitSet defaulted = fillIn(arguments, isStored, in, context);
+        try {
+            return constructor == null
+                    ? KotlinClass.of(type.getRawClass()).create(arguments, defaulted)
+                    : constructor.newInstance(arguments);
+        } catch (ReflectiveOperationException | IllegalArgumentException failure) {
+            throw context.instantiationException(
+                    type.getRawClass(), Objects.requireNonNullElse(failure.getCause(), failure));
+        }
+    }
+
+    private Object readComponent(int index, JsonParser in, DeserializationContext context) throws IOException {
+        Slot slot = slots.get(index);
+        try {
+            return slot.deserializer().deserialize(in, context);
+        } catch (JsonMappingException | RuntimeException failure) {
+            throw JsonMappingException.wrapWithPath(failure, type.getRawClass(), slot.absence().name());
+        }
+    }
+
+    private void skipUnknown(String name, JsonParser in, DeserializationContext context) throws IOException {
+        Decoded report = Decoded.of(context);
+        if (report == null) {
+            in.skipChildren();
+            return;
+        }
+        boolean isMarked = PresenceMarks.isMarked(in);
+        JsonNode value = context.readTree(in);
+        if (!name.equals(ValueShape.Union.TYPE_PROPERTY)) {
+            report.addIgnored(recordName, name, !isMarked && ReadabilityChecker.isEmptyValue(value) ? value : null);
+        } else if (!value.asText().equals(recordName)) {
+            report.addChange("another member of a sealed type is read as " + recordName);
+        }
+    }
+
+    /** Sets the arguments that are null or missing, and returns those that take their Kotlin default instead. */
+    private BitSet fillIn(@Nullable Object[] arguments, boolean[] isStored, JsonParser in, DeserializationContext context)
+            throws IOException {
+        BitSet defaulted = new BitSet(0);
+        for (int index = 0; index < arguments.length; index++) {
+            if (arguments[index] != null) {
+                continue;
+            }
+            Component component = components.get(index);
+            Class<?> declared = component.field().getType();
+            if (component.presence() == Presence.REQUIRED) {
+                throw MismatchedInputException.from(
+                        in,
+                        type,
+                        "there is no value for the property " + component.name() + " of "
+                                + WireNames.displayName(type.getRawClass())
+                                + "; give it a default, or make it nullable");
+            }
+            boolean isNullValid = component.presence() == Presence.NULLABLE || OptionalModule.isOptional(declared);
+            if (constructor == null
+                    && !(isStored[index] && isNullValid)
+                    && KotlinClass.of(type.getRawClass()).hasDefault(index)) {
+                defaulted.set(index);
+            } else {
+                arguments[index] = slots.get(index).deserializer().getNullValue(context);
+            }
+            Decoded report = !isStored[index] || declared.isPrimitive() ? Decoded.of(context) : null;
+            if (report != null && !isStored[index]) {
+                report.addAbsent(slots.get(index).absence());
+            } else if (report != null && !defaulted.get(index)) {
+                report.addChange("the component " + component.name() + " of " + recordName + " is null, which "
+                        + declared + " cannot hold");
+            }
+        }
+        return defaulted;
+    }
+}

@@ -1,0 +1,354 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.sharding.Request;
+import dev.muster.sharding.EntityRef;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.bridge.CommittedStates;
+import dev.muster.sharding.bridge.startup.StoredDataCheck;
+import dev.muster.sharding.cluster.release.DrawnLineage.Compiled;
+import dev.muster.sharding.cluster.release.DrawnLineage.Storage;
+import dev.muster.sharding.cluster.release.DrawnValue.Leaf;
+import dev.muster.sharding.cluster.release.DrawnValue.Parts;
+import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.DataRisk;
+import dev.muster.sharding.testkit.simulation.FaultInjector;
+import dev.muster.sharding.testkit.simulation.SimulatedApplication;
+import dev.muster.sharding.testkit.simulation.SimulatedCluster;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
+ * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a consumer may wait until
+ * the newest release serves.
+ */
+final class DrawnHistory implements AutoCloseable {
+    private static final Config CONFIG = ConfigFactory.defaultReference();
+
+    private final RandomGenerator random;
+    private final Storage storage;
+    private final List<Release> releases = new ArrayList<>();
+    private final MemoryContractStore contracts = new MemoryContractStore();
+    private final SimulatedCluster cluster;
+    private final SimulatedStoreView store;
+    private final StringBuilder trace = new StringBuilder();
+    private final Map<String, Integer> counts;
+
+    /** By their keys, each of which begins with the id of its entity. */
+    private final Map<String, Object> acknowledged = new TreeMap<>();
+
+    private final Map<String, Long> consumerOffsets = new HashMap<>();
+    private final Set<String> givenUp = new HashSet<>();
+    private Release settled;
+    private Release running;
+    private Release other;
+    private List<DataRisk> searchedRisks = List.of();
+    private int newestServed;
+    private int lastKey;
+
+    DrawnHistory(Storage storage, List<Compiled> lineage, long seed, Map<String, Integer> counts) {
+        this.random = new SplittableRandom(seed);
+        this.storage = storage;
+        this.counts = counts;
+        lineage.forEach(compiled -> releases.add(new Release(releases.size(), compiled)));
+        settled = releases.get(0);
+        running = settled;
+        cluster = new SimulatedCluster(
+                settled, seed, new FaultInjector(seed, strike -> false), new SimulatedCluster.Options(1, true, true));
+        store = new SimulatedStoreView(cluster);
+    }
+
+    void play() {
+        work();
+        for (int step = 0; step < 4; step++) {
+            int index = settled.index + (settled.index == releases.size() - 1 || random.nextInt(4) == 0 ? -1 : 1);
+            if (index >= 0) {
+                deploy(releases.get(index), random.nextInt(3) > 0);
+            }
+        }
+        while (settled.index < newestServed && deploy(releases.get(settled.index + 1), true)) {
+            trace.append("\nreturned");
+        }
+        require(consume() || settled.index < newestServed, "the consumer waits although the newest release serves");
+        acknowledged.keySet().forEach(this::read);
+    }
+
+    private boolean deploy(Release next, boolean finishes) {
+        String change = releases.get(Math.max(next.index, settled.index)).compiled.edition().change();
+        trace.append("\ndeploy " + next.index + " (" + change + ")" + (finishes ? "" : " as a canary"));
+        List<TypeProtocol> protocols = List.of(next.compiled.protocol());
+        searchedRisks = contracts.current.findRisks(protocols);
+        StoredDataCheck check = new StoredDataCheck(() -> store, protocols);
+        Optional<String> refusal = check.findLoss(searchedRisks)
+                .or(() -> check.findLostSnapshot(contracts.current, type -> storage == Storage.TRIMMED_EVENTS));
+        if (refusal.isPresent()) {
+            trace.append(" refused: ").append(refusal.get());
+            count("refused release");
+            return false;
+        }
+        count(change);
+        Release previous = settled;
+        boolean isExclusive = contracts.current.findExclusiveRisk(protocols, Set.of("" + previous.index)).isPresent();
+        newestServed = Math.max(newestServed, next.index);
+        givenUp.addAll(next.compiled.edition().removed());
+        for (int move = isExclusive ? 0 : random.nextInt(1, 3); move > 0; move--) {
+            run(next, previous);
+            work();
+            run(previous, next);
+            work();
+        }
+        run(finishes || isExclusive ? next : previous, null);
+        if (running == next) {
+            count(next.index < previous.index ? "late rollback" : "rollout");
+            settled = next;
+            assertThat(next.manager.settleContract(() -> true)).isCompletedWithValue(true);
+        }
+        work();
+        return true;
+    }
+
+    private void run(Release release, Release beside) {
+        trace.append("\n  on " + release.index + (beside == null ? " alone" : ""));
+        running = release;
+        other = beside;
+        cluster.switchTo(release);
+        cluster.scheduler().advance(Duration.ZERO);
+    }
+
+    private void work() {
+        for (int step = random.nextInt(5); step > 0; step--) {
+            if (acknowledged.isEmpty() || random.nextInt(3) > 0) {
+                write(other != null && random.nextInt(3) == 0 ? other.compiled : running.compiled);
+            } else {
+                read(List.copyOf(acknowledged.keySet()).get(random.nextInt(acknowledged.size())));
+            }
+        }
+        consume();
+    }
+
+    /** Sends a request from a caller that may run the other release. */
+    private void write(Compiled caller) {
+        DrawnType root = caller.edition().root();
+        String key = (random.nextInt(4) == 0 ? "i" : "b") + ++lastKey;
+        Object object = caller.values().toObject(root, DrawnValue.draw(root, random));
+        Object value = caller.values().fromObject(root, object);
+        trace.append("\n    write " + key + (caller == running.compiled ? " " : " from the other release ") + object);
+        Object request = storage == Storage.WORKFLOW ? caller.newRequest("start", object) : caller.newRequest("Add", key, object);
+        try {
+            request = running.compiled.protocol().decodeRequest(caller.protocol().encodeSentRequest(request));
+        } catch (ReleaseMismatchException | UnserializableMessage refused) {
+            count("refused request");
+            return;
+        }
+        if (ask(idOf(key), request).isEmpty()) {
+            count("refused write");
+            return;
+        }
+        Object received = DrawnValue.componentOf(storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request, storage == Storage.WORKFLOW ? 0 : 1);
+        acknowledged.put(key, valueOf(received));
+        requireSame(value, acknowledged.get(key), Reader.HANDLER, key + " in the handler");
+    }
+
+    private String idOf(String key) {
+        return storage == Storage.WORKFLOW ? key : key.substring(0, 1);
+    }
+
+    private Object valueOf(Object object) {
+        return running.compiled.values().fromObject(running.compiled.edition().root(), object);
+    }
+
+    private void read(String key) {
+        trace.append("\n    read ").append(key);
+        if (storage == Storage.WORKFLOW) {
+            ask(key, running.compiled.newRequest("Touch")); // It stores the plan again.
+        } else {
+            Map<?, ?> all = (Map<?, ?>) ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
+            require(all != null, "the entity does not start");
+            requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STATE, key + " in the entity");
+        }
+        Object state = new CommittedStates(context()).read(idOf(key), new ViewSource(), null, version -> {}).state();
+        Object row = state instanceof CommittedStates.StartedWorkflow workflow
+                ? DrawnValue.componentOf(workflow.plan(), 0)
+                : ((Map<?, ?>) DrawnValue.componentOf(state, 0)).get(key);
+        requireSame(acknowledged.get(key), valueOf(row), Reader.STATE, key + " in the view");
+    }
+
+    /** Passes each new event once, and returns false if the consumer has to wait. */
+    private boolean consume() {
+        for (String id : List.of("Store|b", "Store|i")) {
+            List<PersistentRepr> entries = new ArrayList<>();
+            store.replay(id, consumerOffsets.getOrDefault(id, 0L) + 1, Long.MAX_VALUE, entries::add);
+            for (PersistentRepr entry : entries) {
+                if (entry.payload() instanceof StoredEvent stored) {
+                    Object event;
+                    try {
+                        event = context().createStorage().decodeEvent(stored);
+                    } catch (UnserializableMessage waits) {
+                        trace.append("\n    the consumer waits: ").append(waits.getMessage());
+                        count("waiting consumer");
+                        return false;
+                    }
+                    String key = (String) DrawnValue.componentOf(event, 0);
+                    requireSame(acknowledged.get(key), valueOf(DrawnValue.componentOf(event, 1)), Reader.CONSUMER, key + " in the consumer");
+                }
+                consumerOffsets.put(id, entry.sequenceNr());
+            }
+        }
+        return true;
+    }
+
+    /** A state may lack a newer release's value for now. The others get only one chance. */
+    private enum Reader {
+        STATE,
+        HANDLER,
+        CONSUMER
+    }
+
+    private void requireSame(Object written, Object read, Reader reader, String where) {
+        if (written instanceof Parts before && read instanceof Parts after && before.recordId() == after.recordId()) {
+            if (before.recordId() == 0 && before.byKey().size() != after.byKey().size()) {
+                // A handler that declares a set has asked for the distinct elements.
+                require(
+                        reader == Reader.HANDLER && new HashSet<>(before.byKey().values()).size() == after.byKey().size(),
+                        where + " has " + read + " instead of " + written);
+                return;
+            }
+            Set<String> keys = new TreeSet<>(before.byKey().keySet());
+            keys.addAll(after.byKey().keySet());
+            keys.removeAll(before.recordId() == 0 ? Set.of() : givenUp);
+            for (String key : keys) {
+                Object part = before.byKey().get(key);
+                if (!before.byKey().containsKey(key)) {
+                    require(after.byKey().get(key) == null || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()), where + " has gained " + read);
+                } else if (after.byKey().containsKey(key)) {
+                    requireSame(part, after.byKey().get(key), reader, where + "." + key);
+                } else {
+                    require(reader == Reader.STATE || isNoValue(part), where + "." + key + " has lost " + part);
+                }
+            }
+        } else {
+            require(
+                    written instanceof Leaf before && read instanceof Leaf after ? before.text().equals(after.text()) : written == read,
+                    where + " is " + read + " instead of " + written);
+        }
+    }
+
+    private static boolean isNoValue(Object part) {
+        return part == null
+                || (part instanceof Leaf leaf && leaf.isPrimitive() && leaf.isZero())
+                || (part instanceof Parts parts && parts.recordId() == 0 && parts.byKey().isEmpty() && !parts.isOptional());
+    }
+
+    /** Returns empty if the request fails. A reply of null becomes an empty text. */
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    private Optional<Object> ask(String id, Object request) {
+        EntityRef entity = cluster.testNode().entity((Class) running.compiled.type().type(), id);
+        CompletableFuture<Object> reply = entity.ask((Request) request, Duration.ofMillis(50)).toCompletableFuture();
+        cluster.scheduler().advance(Duration.ZERO);
+        if (!reply.isDone()) {
+            cluster.scheduler().advance(Duration.ofSeconds(1));
+        }
+        return reply.handle((value, failure) -> {
+                    trace.append(failure == null ? "" : " (" + failure.getMessage() + ")");
+                    return failure == null ? Optional.of(Objects.requireNonNullElse(value, "")) : Optional.empty();
+                })
+                .getNow(Optional.empty());
+    }
+
+    private EntityTypeContext context() {
+        return running.context;
+    }
+
+    private void require(boolean condition, String fault) {
+        if (!condition) {
+            throw new AssertionError(fault + ", with " + storage + trace);
+        }
+    }
+
+    private void count(String situation) {
+        counts.merge(situation, 1, Integer::sum);
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+
+    private final class ViewSource implements CommittedStates.Source {
+        @Override
+        public CommittedStates.Revision readState(String persistenceId) {
+            return new CommittedStates.Revision(1, store.readState(persistenceId).orElse(null));
+        }
+
+        @Override
+        public Optional<SelectedSnapshot> readNewestSnapshot(String snapshotId) {
+            return store.readLatestSnapshot(snapshotId);
+        }
+
+        @Override
+        public long replay(String persistenceId, long fromSequenceNr, Consumer<PersistentRepr> consumer) {
+            store.replay(persistenceId, fromSequenceNr, Long.MAX_VALUE, consumer);
+            return store.readHighestSequenceNr(persistenceId);
+        }
+    }
+
+    private final class Release implements SimulatedApplication {
+        private final int index;
+        private final Compiled compiled;
+        private ReleaseManager manager;
+        private EntityTypeContext context;
+
+        Release(int index, Compiled compiled) {
+            this.index = index;
+            this.compiled = compiled;
+        }
+
+        @Override
+        public Config config() {
+            return CONFIG;
+        }
+
+        @Override
+        public List<EntityType<?>> entityTypes(SimulatedNode node) {
+            return List.of(compiled.type());
+        }
+
+        @Override
+        public void onNodeStarted(SimulatedNode node) {
+            context = node.typeContextOf(compiled.type().type());
+            List<TypeProtocol> protocols = List.of(context.protocol());
+            manager = new ReleaseManager("" + index, () -> protocols, name -> context.rollout(), contracts, Runnable::run);
+            // Only the release that is being deployed searches the store. The other has been running all along.
+            manager.joinContract(equals(settled) ? contracts.current.findRisks(protocols) : searchedRisks)
+                    .toCompletableFuture()
+                    .join();
+            manager.setMemberHashes(other == null ? Set.of() : Set.of("" + other.index));
+            if (other != null) {
+                manager.onOtherReleaseJoined();
+            }
+        }
+    }
+}

@@ -1,0 +1,352 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.sharding.Request;
+import java.util.SplittableRandom;
+import java.util.HashSet;
+import java.util.Set;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.TestProtocols;
+import dev.muster.sharding.cluster.release.DrawnType.Field;
+import dev.muster.sharding.cluster.release.DrawnType.Kind;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Draws the record types of an application, and then the changes of its next releases, and compiles them. */
+public final class DrawnLineage {
+    private static final int RELEASES = 3;
+    private static final List<String> RECORD_NAMES = List.of("Line", "Line", "Part", "Note");
+    private static final Map<String, List<String>> OTHER_SCALARS = Map.of(
+            "int", List.of("long", "double", "Integer", "String"),
+            "long", List.of("int", "double", "OptionalLong", "BigInteger"),
+            "double", List.of("BigDecimal", "long"),
+            "Integer", List.of("Long", "int"),
+            "Long", List.of("long", "Integer", "BigDecimal"),
+            "Boolean", List.of("boolean", "String"),
+            "OptionalLong", List.of("long", "Long"),
+            "String", List.of("Long", "LocalDate"),
+            "UUID", List.of("String"),
+            "Instant", List.of("String", "LocalDate"));
+
+    private static final String COMMON = """
+            public class SELF {
+                TYPES
+                public record Get() implements Request<Store, Map<String, ROOT>> {}
+                public record Quote(MIRROR mirror) implements Request<Store, Void> {}
+                public record Add(String key, ROOT value) implements Request<Store, Void> {}
+                VERSION public record State(Map<String, ROOT> allCOUNT_TYPE) {
+                    State with(String key, ROOT value) {
+                        Map<String, ROOT> next = new TreeMap<>(all);
+                        next.put(key, value);
+                        return new State(nextCOUNT_NEXT);
+                    }
+                }
+                //V2 public record OldState(Map<String, LEGACY> all) {}
+                //V2 @Wire("Added") public record OldAdded(String key, LEGACY value) {}
+                public static java.util.function.UnaryOperator<Object> upcast;
+                //V2 static State convert(OldState old) {
+                //V2     Map<String, ROOT> all = new TreeMap<>();
+                //V2     old.all().forEach((key, value) -> all.put(key, (ROOT) upcast.apply(value)));
+                //V2     return new State(allCOUNT_ZERO);
+                //V2 }
+                ENTITY
+            }
+            """;
+    private static final String HANDLERS = """
+            on(Get.class, get -> reply(state().all()));
+            on(Quote.class, quote -> done());
+            //V2 upcastState(OldState.class, SELF::convert);
+            """;
+    private static final String EVENT_SOURCED = """
+            VERSION public record Added(String key, ROOT value) {}
+            public static class Store extends EventSourcedEntity<Store, State, Added> {
+                public Store() {
+                    super(new State(Map.of()COUNT_ZERO));
+                    on(Add.class, add -> persist(new Added(add.key(), add.value())).thenDone());
+                    //V2 upcast(OldAdded.class, old -> new Added(old.key(), (ROOT) upcast.apply(old.value())));
+                    applyVersion(APPLY);
+                    HANDLERS
+                }
+                protected State apply(State state, Added added) { return state.with(added.key(), added.value()); }
+            }
+            """;
+    private static final String DURABLE = """
+            public static class Store extends DurableEntity<Store, State> {
+                public Store() {
+                    super(new State(Map.of()COUNT_ZERO));
+                    on(Add.class, add -> save(state().with(add.key(), add.value())).thenDone());
+                    HANDLERS
+                }
+            }
+            """;
+    private static final String WORKFLOW = """
+            public class SELF {
+                TYPES
+                public record Plan(ROOT value, int touches) {}
+                public record Touch() implements Request<Store, Void> {}
+                public static class Store extends Workflow<Store, Plan> {
+                    public Store() {
+                        waitFor("touch", Touch.class).keep((plan, touch) -> new Plan(plan.value(), plan.touches() + 1)).next("touch");
+                    }
+                }
+                public static Object start(ROOT value) { return Store.start(new Plan(value, 0)); }
+            }
+            """;
+
+    public record Box<T>(T content) {}
+
+    enum Storage {
+        EVENTS,
+        TRIMMED_EVENTS,
+        STATE,
+        WORKFLOW
+    }
+
+    /**
+     * @param legacy the root of the first version, once events and states have a second one
+     * @param removed the ids of the components that this release or an earlier one has removed on purpose
+     */
+    record Edition(
+            String change, DrawnType root, DrawnType legacy, boolean hasCount, int applyVersion, Set<String> removed) {
+        Edition with(String newChange, DrawnType changed, Stream<Field> gone) {
+            Set<String> all = new HashSet<>(removed);
+            gone.forEach(field -> all.add("" + field.id()));
+            return new Edition(newChange, root.replace(changed), legacy, hasCount, applyVersion, all);
+        }
+    }
+
+    /** A release whose classes are loaded. */
+    record Compiled(Edition edition, Class<?> holder, EntityType<?> type, TypeProtocol protocol, DrawnValue values) {
+        Object newRequest(String name, Object... components) {
+            try {
+                return name.equals("start")
+                        ? holder.getDeclaredMethod(name, components[0].getClass()).invoke(null, components)
+                        : values.loader().loadClass(holder.getName() + "$" + name).getConstructors()[0].newInstance(components);
+            } catch (ReflectiveOperationException failure) {
+                throw new IllegalStateException(failure);
+            }
+        }
+    }
+
+    final Storage storage;
+    final List<Edition> editions = new ArrayList<>();
+    private final RandomGenerator random;
+    private final String name;
+
+    /** A record with the name and the components of a stored one, which only a request has, and which never changes. */
+    private final DrawnType mirror;
+
+    private int lastId;
+
+    DrawnLineage(long seed) {
+        random = new SplittableRandom(seed);
+        name = "Lineage" + seed + "Release";
+        storage = pick(List.of(Storage.values()));
+        DrawnType root = drawRecord("Payload", 2);
+        mirror = pick(root.parts().filter(part -> part.kind() == Kind.RECORD).toList());
+        editions.add(new Edition("first", root, null, false, 1, Set.of()));
+        int firstNewId = lastId;
+        while (editions.size() < RELEASES) {
+            Edition next = drawChange(editions.get(editions.size() - 1), firstNewId);
+            if (next != null) {
+                editions.add(next);
+            }
+        }
+    }
+
+    private DrawnType drawRecord(String recordName, int depth) {
+        return new DrawnType(
+                Kind.RECORD,
+                ++lastId,
+                recordName,
+                Stream.generate(() -> drawField(depth)).limit(random.nextInt(1, 4)).toList(),
+                List.of());
+    }
+
+    private Field drawField(int depth) {
+        int id = ++lastId;
+        return new Field(id, "f" + id, "f" + id, drawType(depth));
+    }
+
+    private DrawnType drawType(int depth) {
+        Kind kind = depth == 0 || random.nextInt(4) == 0 ? Kind.SCALAR : pick(List.of(Kind.values()));
+        return switch (kind) {
+            case SCALAR -> DrawnType.scalar(pick(DrawnType.SCALARS));
+            case RECORD -> drawRecord(pick(RECORD_NAMES), depth - 1);
+            case ARRAY -> drawRecord(pick(RECORD_NAMES), depth - 1).in(kind, "");
+            case ENUM, SEALED -> new DrawnType(
+                    kind, ++lastId, kind == Kind.ENUM ? "Color" : "Shape", List.of(drawChoice(kind), drawChoice(kind)), List.of());
+            default -> {
+                DrawnType content = random.nextBoolean() ? drawType(depth - 1) : drawRecord(pick(RECORD_NAMES), depth - 1);
+                yield content.isOptional() ? content : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long")) : "");
+            }
+        };
+    }
+
+    private Field drawChoice(Kind kind) {
+        int id = ++lastId;
+        return new Field(id, "C" + id, "C" + id, kind == Kind.ENUM ? DrawnType.scalar("") : drawRecord("Member" + id, 0));
+    }
+
+    /** Returns null if the change does not apply. Taking back an addition would be a rollback, and so is not drawn. */
+    private Edition drawChange(Edition last, int firstNewId) {
+        DrawnType target = pick(last.root().parts().filter(part -> part.id() != 0).toList());
+        List<Field> fields = new ArrayList<>(target.fields());
+        Field field = fields.isEmpty() ? null : pick(fields);
+        boolean isOriginal = field != null && field.id() <= firstNewId;
+        if (target.kind() != Kind.RECORD) {
+            boolean isAddition = !isOriginal || fields.size() == 1 || random.nextBoolean();
+            boolean unused = isAddition ? fields.add(drawChoice(target.kind())) : fields.remove(field);
+            return last.with(isAddition ? "add a choice" : "remove a choice", target.withFields(fields), Stream.of());
+        }
+        String change = pick(List.of(
+                "add", "add", "add", "remove", "replace", "rename", "rename without @Wire", "upcast", "retype", "retype",
+                "change the state", "raise applyVersion"));
+        boolean isEventSourced = storage == Storage.EVENTS || storage == Storage.TRIMMED_EVENTS;
+        if (change.equals("add")) {
+            fields.add(drawField(1));
+            return last.with(change, target.withFields(fields), Stream.of());
+        } else if (change.equals("change the state") || change.equals("raise applyVersion")) {
+            boolean addsCount = change.equals("change the state");
+            return isEventSourced && !(addsCount && last.hasCount())
+                    ? new Edition(
+                            change,
+                            last.root(),
+                            last.legacy(),
+                            last.hasCount() || addsCount,
+                            last.applyVersion() + (addsCount ? 0 : 1),
+                            last.removed())
+                    : null;
+        } else if (!isOriginal || (change.equals("upcast") && (storage == Storage.WORKFLOW || editions.size() > 1))) {
+            return null;
+        }
+        String newName = "r" + ++lastId;
+        int index = fields.indexOf(field);
+        switch (change) {
+            case "remove" -> fields.remove(index);
+            case "replace" -> fields.set(index, drawField(1));
+            case "rename" -> fields.set(index, new Field(field.id(), newName, field.wireName(), field.type()));
+            case "retype" -> fields.set(index, field.withType(retype(field.type())));
+            default -> fields.set(index, new Field(field.id(), newName, newName, field.type()));
+        }
+        List<String> dropped = new ArrayList<>(target.dropped());
+        dropped.addAll(change.equals("replace") ? List.of(field.wireName()) : List.of());
+        Edition next = last.with(
+                change,
+                new DrawnType(Kind.RECORD, target.id(), target.name(), fields, dropped),
+                change.matches("remove|replace") ? Stream.of(field) : Stream.of());
+        return change.equals("upcast")
+                ? new Edition(change, next.root(), last.root(), false, next.applyVersion(), next.removed())
+                : next;
+    }
+
+    private DrawnType retype(DrawnType type) {
+        if (type.kind() == Kind.SCALAR && OTHER_SCALARS.containsKey(type.name()) && random.nextInt(4) > 0) {
+            return DrawnType.scalar(pick(OTHER_SCALARS.get(type.name())));
+        } else if (type.kind() == Kind.BOX) {
+            DrawnType content = retype(type.content());
+            return content.isOptional() ? type : content.in(Kind.BOX, "");
+        }
+        return switch (type.kind()) {
+            case OPTIONAL -> type.content();
+            case LIST -> type.content().in(Kind.SET, "");
+            case SET, ARRAY -> type.content().in(Kind.LIST, "");
+            default -> type.isOptional() ? type : type.in(Kind.OPTIONAL, "");
+        };
+    }
+
+    String source(int index) {
+        Edition edition = editions.get(index);
+        boolean hasLegacy = edition.legacy() != null;
+        return (storage == Storage.WORKFLOW ? WORKFLOW : COMMON)
+                .replace("ENTITY", storage == Storage.STATE ? DURABLE : EVENT_SOURCED)
+                .replace("HANDLERS", HANDLERS)
+                .replace("//V2", hasLegacy ? "" : "//")
+                .replace("VERSION", hasLegacy ? "@Wire(version = 2)" : "")
+                .replace("COUNT_TYPE", edition.hasCount() ? ", long count" : "")
+                .replace("COUNT_NEXT", edition.hasCount() ? ", count + 1" : "")
+                .replace("COUNT_ZERO", edition.hasCount() ? ", 0" : "")
+                .replace("APPLY", "" + edition.applyVersion())
+                .replace("SELF", name + index)
+                .replace("ROOT", edition.root().toJava("T"))
+                .replace("MIRROR", mirror.toJava("M"))
+                .replace("LEGACY", hasLegacy ? edition.legacy().toJava("L") : "")
+                .replace(
+                        "TYPES",
+                        edition.root().declareAll("T")
+                                + mirror.declareAll("M")
+                                + (hasLegacy ? edition.legacy().declareAll("L") : ""));
+    }
+
+    /** Compiles many lineages at once, because starting the compiler takes longer than one of them. */
+    static ClassLoader compileInto(Path folder, List<DrawnLineage> lineages) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("-proc:none", "-nowarn"));
+        for (DrawnLineage lineage : lineages) {
+            for (int index = 0; index < RELEASES; index++) {
+                String source = "import dev.muster.sharding.*; import java.math.*; import java.time.*; import java.util.*;"
+                        + " import " + DrawnLineage.class.getName() + ";\n" + lineage.source(index);
+                arguments.add(Files.writeString(folder.resolve(lineage.name + index + ".java"), source).toString());
+            }
+        }
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new))).isZero();
+        return new URLClassLoader(new URL[] {folder.toUri().toURL()}, DrawnLineage.class.getClassLoader());
+    }
+
+    List<Compiled> load(ClassLoader loader) throws ReflectiveOperationException {
+        List<Compiled> releases = new ArrayList<>();
+        for (Edition edition : editions) {
+            Class<?> holder = loader.loadClass(name + releases.size());
+            DrawnValue values = new DrawnValue(loader, holder.getName() + "$T");
+            if (edition.legacy() != null) {
+                DrawnValue legacy = new DrawnValue(loader, holder.getName() + "$L");
+                UnaryOperator<Object> upcast = old -> values.toObject(edition.root(), legacy.fromObject(edition.legacy(), old));
+                holder.getField("upcast").set(null, upcast);
+            }
+            EntityType<?> type = entityTypeOf(loader.loadClass(holder.getName() + "$Store"));
+            releases.add(new Compiled(edition, holder, type, TestProtocols.of(type), values));
+        }
+        return releases;
+    }
+
+    @SuppressWarnings({"unchecked", "rawtypes"})
+    private EntityType<?> entityTypeOf(Class<?> store) {
+        EntitySettings often = EntitySettings.defaults().withSnapshotEvery(2);
+        return new EntityType(
+                store,
+                () -> {
+                    try {
+                        return store.getConstructor().newInstance();
+                    } catch (ReflectiveOperationException failure) {
+                        throw new IllegalStateException(failure);
+                    }
+                },
+                switch (storage) {
+                    case EVENTS -> often;
+                    case TRIMMED_EVENTS -> often.withKeptEvents(1);
+                    default -> EntitySettings.defaults();
+                });
+    }
+
+    private <T> T pick(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+}

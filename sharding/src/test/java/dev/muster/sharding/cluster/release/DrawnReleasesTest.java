@@ -1,0 +1,78 @@
+package dev.muster.sharding.cluster.release;
+
+import dev.muster.sharding.cluster.release.DrawnLineage.Compiled;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Ten successive seeds share the types and changes of one {@link DrawnLineage}, because compiling takes longer than
+ * playing. To replay one {@link DrawnHistory}, pass {@code -Dmuster.firstSeed=N -Dmuster.seeds=1}.
+ */
+class DrawnReleasesTest {
+    private static final int SEEDS_PER_LINEAGE = 10;
+    private static final int LINEAGES_PER_COMPILATION = 25;
+
+    private final Map<String, Integer> counts = new TreeMap<>();
+    private final List<String> faults = new ArrayList<>();
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void every_acknowledged_value_reaches_every_reader() throws Exception {
+        play(Integer.getInteger("muster.firstSeed", 0), Integer.getInteger("muster.seeds", 120));
+    }
+
+    @Test
+    @Tag("chaos")
+    void five_thousand_seeds_cover_every_change() throws Exception {
+        play(0, 5_000);
+
+        assertThat(counts)
+                .containsKeys(
+                        "add", "remove", "replace", "rename", "rename without @Wire", "retype", "upcast", "add a choice",
+                        "remove a choice", "change the state", "raise applyVersion", "late rollback", "refused release",
+                        "refused request", "refused write", "waiting consumer");
+        assertThat(counts.get("rollout")).isGreaterThan(counts.get("refused release"));
+    }
+
+    private void play(int firstSeed, int seeds) throws Exception {
+        int lastLineage = (firstSeed + seeds - 1) / SEEDS_PER_LINEAGE;
+        for (int first = firstSeed / SEEDS_PER_LINEAGE; first <= lastLineage; first += LINEAGES_PER_COMPILATION) {
+            List<DrawnLineage> lineages = IntStream.rangeClosed(first, Math.min(lastLineage, first + LINEAGES_PER_COMPILATION - 1))
+                    .mapToObj(DrawnLineage::new)
+                    .toList();
+            ClassLoader loader = DrawnLineage.compileInto(folder, lineages);
+            for (int index = 0; index < lineages.size(); index++) {
+                int from = (first + index) * SEEDS_PER_LINEAGE;
+                play(lineages.get(index), loader, Math.max(firstSeed, from), Math.min(firstSeed + seeds, from + SEEDS_PER_LINEAGE));
+            }
+        }
+        assertThat(faults).isEmpty();
+    }
+
+    /** Notes only the first fault of a lineage. */
+    private void play(DrawnLineage lineage, ClassLoader loader, int fromSeed, int toSeed) throws Exception {
+        List<Compiled> releases = lineage.load(loader);
+        for (int seed = fromSeed; seed < toSeed; seed++) {
+            try (DrawnHistory history = new DrawnHistory(lineage.storage, releases, seed, counts)) {
+                history.play();
+            } catch (AssertionError | RuntimeException fault) {
+                faults.add("\nseed " + seed + ": " + fault + "\n"
+                        + lineage.editions.stream()
+                                .map(edition -> edition.change() + ":\n" + edition.root().declareAll("T"))
+                                .collect(Collectors.joining()));
+                return;
+            }
+        }
+    }
+}
