@@ -75,7 +75,10 @@ public abstract class Entity<E extends Entity<E>> {
      * <p>The handler's write takes effect exactly once. If the handler throws or its write is rejected, the reply is
      * delivered again after a backoff.
      *
-     * @param messageType the record class of the message that was sent
+     * <p>Of the handlers for a message's record and its supertypes, only the most specific one runs. If there is no
+     * such handler among several, the node does not start, or {@code thenSend} throws if the supertypes are not sealed.
+     *
+     * @param messageType the record class of the message that was sent, or a supertype
      * @param handler receives the message and its reply, which is null if the reply type is {@code Void}
      * @throws IllegalStateException if the type already has a reply handler, or the constructor has returned
      */
@@ -89,13 +92,13 @@ public abstract class Entity<E extends Entity<E>> {
     /**
      * Registers a handler that runs when the receiver rejects an outbox message that this entity has sent with
      * {@link Persisted#thenSend}. Call this in the constructor. Without such a handler, the rejection is only logged.
-     * The guarantees of {@link #onReply} apply.
+     * The guarantees of {@link #onReply} and its rule for supertypes apply.
      *
      * <pre>{@code
      * onRejected(Shop.Credit.class, (credit, reason) -> persist(new Returned(credit.cents())).thenDone());
      * }</pre>
      *
-     * @param messageType the record class of the message that was sent
+     * @param messageType the record class of the message that was sent, or a supertype
      * @param handler receives the message and the reason for the rejection
      * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
      */
@@ -109,7 +112,7 @@ public abstract class Entity<E extends Entity<E>> {
      * Like {@link #onRejected}, for a handler that needs the {@linkplain RequestRejected#code() code} of the rejection.
      * A type of message can have only one of the two.
      *
-     * @param messageType the record class of the message that was sent
+     * @param messageType the record class of the message that was sent, or a supertype
      * @param handler receives the message and the rejection
      * @throws IllegalStateException if the type already has a rejection handler, or the constructor has returned
      */

@@ -111,7 +111,8 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      *
      * <p>You need no upcast to remove a component, or to add one that may be null, 0 or false in old events.
      *
-     * @param oldType a record that is no longer one of this entity's events
+     * @param oldType a record that is no longer one of this entity's events, or a sealed interface of such records, of
+     *     which those with a more specific upcast use that one
      * @param upcast a pure function; if it returns null, {@link #apply} receives null and event readers see a gap
      * @throws IllegalStateException if {@code oldType} already has an upcast
      */
@@ -150,8 +151,9 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * downcast, the request is retried until the rollout is over or the request times out. Its handler runs on every
      * attempt, but its messages, timers and pipes take effect only when the event is stored.
      *
-     * @param currentType the current version of the event
-     * @param oldType the version that the previous release reads
+     * @param currentType the current version of the event, or a sealed interface for all of its events that have no
+     *     more specific downcast
+     * @param oldType the record that the previous release reads
      * @param downcast a pure function
      * @throws IllegalStateException if {@code currentType} already has a downcast
      */

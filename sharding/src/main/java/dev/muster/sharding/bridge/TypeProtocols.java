@@ -31,6 +31,7 @@ public final class TypeProtocols {
         Map<String, RateLimit> limits = new HashMap<>();
         for (EntityType<?> type : entityTypes) {
             EntityBehavior probe = instantiate(type);
+            probe.handlers().resolveSupertypes();
             TypeProtocol protocol = new TypeProtocol(
                     type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
             if (types.putIfAbsent(protocol.name(), protocol) != null) {

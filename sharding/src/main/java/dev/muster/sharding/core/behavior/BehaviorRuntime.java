@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -92,7 +93,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public void addEventUpcast(Class<?> legacy, Function<Object, Object> upcast) {
-        behavior.upcasts().addEventUpcast(legacy, upcast);
+        behavior.handlers().conversions().addUpcast(legacy, upcast);
     }
 
     @Override
@@ -102,7 +103,11 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public void addDowncast(Class<?> current, Class<?> legacy, Function<Object, Object> downcast) {
-        behavior.upcasts().addDowncast(current, legacy, downcast);
+        if (current == DurableEntity.class) { // This class stands for the state.
+            behavior.upcasts().addDowncast(current, legacy, downcast);
+        } else {
+            behavior.handlers().conversions().addDowncast(current, legacy, downcast);
+        }
     }
 
     @Override
@@ -192,6 +197,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public void attachMessage(Object write, EntityRef<?> to, Object message) {
         OutboxTarget receiver = OutboxTarget.of(to);
+        behavior.handlers().requireUnambiguousHandlers(message);
         attach(write, new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), ""));
     }
 

@@ -31,7 +31,7 @@ public final class HandlerRegistry {
     /** The handlers for replies to and rejections of outbox messages. Null for most entities. */
     private @Nullable ResponseHandlers responseHandlers;
     /** Null after construction, because stored data is decoded with the upcasts of another instance. */
-    private @Nullable UpcastRegistry upcasts;
+    private @Nullable EventConversions conversions;
 
     private boolean isConstructed;
 
@@ -63,7 +63,7 @@ public final class HandlerRegistry {
 
     void markConstructed() {
         isConstructed = true;
-        upcasts = null;
+        conversions = null;
     }
 
     /**
@@ -72,14 +72,42 @@ public final class HandlerRegistry {
      * @throws IllegalStateException if the constructor has ended
      */
     UpcastRegistry upcasts() {
+        return conversions().registry();
+    }
+
+    /** Like {@link #upcasts}, for the conversions of events. */
+    EventConversions conversions() {
         if (isConstructed) {
             throw new IllegalStateException("upcast(...) and other declarations about the stored events and states of "
                     + typeName + " must be called in its constructor");
         }
-        if (upcasts == null) {
-            upcasts = new UpcastRegistry();
+        if (conversions == null) {
+            conversions = new EventConversions();
         }
-        return upcasts;
+        return conversions;
+    }
+
+    /**
+     * Resolves what the constructor has declared for sealed types. This runs once for each type, at startup.
+     *
+     * @throws IllegalArgumentException if two declarations apply equally to a record
+     */
+    public void resolveSupertypes() {
+        conversions().flush(typeName);
+        if (responseHandlers != null) {
+            var unusedReplies = Supertypes.expand(responseHandlers.replies, typeName, "onReply");
+            var unusedRejections = Supertypes.expand(responseHandlers.rejections, typeName, "onRejected");
+        }
+    }
+
+    /**
+     * Checks a message before it is stored. Its supertypes may not be sealed, so startup may not have seen its class.
+     *
+     * @throws IllegalArgumentException if two handlers apply equally to its reply or its rejection
+     */
+    void requireUnambiguousHandlers(Object message) {
+        var unusedReply = selectReplyHandler(message);
+        var unusedRejection = selectRejectionHandler(message);
     }
 
     /** Registers the handler for one request class. */
@@ -115,7 +143,7 @@ public final class HandlerRegistry {
         return ((Function<Object, Effect<?>>) typesAndHandlers[index + 1]).apply(request);
     }
 
-    /** Registers the handler for replies to outbox messages of the given class. */
+    /** Registers the handler for replies to outbox messages of the given class or its subtypes. */
     public void addReplyHandler(Class<?> message, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
         requireInConstructor(formatCall("onReply", message));
         if (getOrCreateResponseHandlers().replies.putIfAbsent(message, handler) != null) {
@@ -123,7 +151,7 @@ public final class HandlerRegistry {
         }
     }
 
-    /** Registers the handler for rejections of outbox messages of the given class. */
+    /** Registers the handler for rejections of outbox messages of the given class or its subtypes. */
     public void addRejectionHandler(Class<?> message, BiFunction<Object, RequestRejected, Effect<?>> handler) {
         requireInConstructor(formatCall("onRejected", message));
         if (getOrCreateResponseHandlers().rejections.putIfAbsent(message, handler) != null) {
@@ -150,7 +178,7 @@ public final class HandlerRegistry {
         if (tagged != null) {
             return tagged.handlerForReply(tag, reply);
         }
-        var handler = responseHandlers == null ? null : responseHandlers.replies.get(message.getClass());
+        var handler = selectReplyHandler(message);
         return handler == null ? null : () -> handler.apply(message, reply);
     }
 
@@ -162,7 +190,7 @@ public final class HandlerRegistry {
         if (tagged != null) {
             return () -> tagged.onRejected(tag, code, reason);
         }
-        var handler = responseHandlers == null ? null : responseHandlers.rejections.get(message.getClass());
+        var handler = selectRejectionHandler(message);
         return handler == null
                 ? null
                 : () -> handler.apply(
@@ -173,7 +201,19 @@ public final class HandlerRegistry {
     /** Returns whether the application's code gets the reply to an outbox message. */
     public boolean usesReply(String tag, Object message) {
         TaggedReplyHandler tagged = findTaggedHandler(tag);
-        return tagged == null ? findReplyHandler(tag, message, null) != null : tagged.usesReply(tag);
+        return tagged == null ? selectReplyHandler(message) != null : tagged.usesReply(tag);
+    }
+
+    private @Nullable BiFunction<Object, @Nullable Object, Effect<?>> selectReplyHandler(Object message) {
+        return responseHandlers == null
+                ? null
+                : Supertypes.select(responseHandlers.replies, message.getClass(), typeName, "onReply");
+    }
+
+    private @Nullable BiFunction<Object, RequestRejected, Effect<?>> selectRejectionHandler(Object message) {
+        return responseHandlers == null
+                ? null
+                : Supertypes.select(responseHandlers.rejections, message.getClass(), typeName, "onRejected");
     }
 
     /** See {@link TaggedReplyHandler#isRepeatedStart}. */
