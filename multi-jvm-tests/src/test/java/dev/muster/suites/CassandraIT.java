@@ -125,7 +125,7 @@ class CassandraIT {
     @Tag("chaos")
     @ClusterTest(
             nodes = 2,
-            entities = Ledger.class,
+            entities = Counter.class,
             setup = OnCassandra.class,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=contested"})
     void each_of_two_owners_reports_accurately_what_it_stored(Cluster cluster) {

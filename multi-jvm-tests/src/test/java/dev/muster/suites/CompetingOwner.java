@@ -10,13 +10,15 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.stream.javadsl.Sink;
 
 /**
  * A separate one-node cluster inside a node's JVM. It uses the same journal, so it competes for ownership of every
- * entity.
+ * entity. It keeps no cluster record, because the second rival would otherwise be refused. For the same reason, the
+ * host's own cluster must not host {@link Ledger}.
  */
 final class CompetingOwner {
     private static final EntitySettings EAGER =
@@ -40,6 +42,7 @@ final class CompetingOwner {
         // Rivals with the same cluster name would find each other through the store and form one cluster.
         String name = "rival-" + ProcessHandle.current().pid();
         Node.Builder builder = Node.named(name)
+                .settings(Map.of("muster.downing.strategy", "keep-oldest"))
                 .data(storage.data())
                 .shards(host.settings().hosting().shards())
                 .entity(Ledger.class, Ledger::new, EAGER);

@@ -50,12 +50,14 @@ import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.view.ViewFeature;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.bridge.RateLimitSetup;
+import dev.muster.sharding.bridge.startup.OtherClusters;
 import dev.muster.sharding.bridge.startup.ReleaseAdmission;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.bridge.startup.StoreEventHistory;
@@ -429,6 +431,11 @@ public final class NodeStartup {
                 plan.protocolHash(),
                 () -> StoreReaders.openView(system),
                 JournalDurableLog::persistenceId);
+        OtherClusters otherClusters = new OtherClusters(
+                plan.settings().clusterName(),
+                self,
+                joiner::clusterId,
+                name -> NodeStore.open(system).witness(name));
         OtherMembers otherMembers = new OtherMembers(system.classicSystem(), plan.protocolHash());
         ReleaseAdmission admission =
                 new ReleaseAdmission(system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
@@ -438,6 +445,7 @@ public final class NodeStartup {
             admission.requireReadableStore(stored);
             if (plan.needsJournal()) {
                 checks.checkBeforeJoin(stored);
+                checks.requireNoOtherHost(otherClusters);
             }
             awaitContract(releaseManager.joinContract(admission.risksOf(stored)));
             joiner.join(self, lostWrites.guard(selfUp), deadline);
@@ -453,7 +461,9 @@ public final class NodeStartup {
         boolean mustSettle = admission.checkAfterJoin(contract, keepRollback);
         if (plan.needsJournal()) {
             checks.checkAfterJoin(
-                    contract, FormationLauncher.usesClusterRecord((ExtendedActorSystem) system.classicSystem()));
+                    contract,
+                    FormationLauncher.usesClusterRecord((ExtendedActorSystem) system.classicSystem()),
+                    otherClusters);
         }
         if (!plan.types().onlyCalls()) {
             releaseManager.startWatchingMembers((ExtendedActorSystem) system.classicSystem(), keepRollback);

@@ -73,7 +73,7 @@ record SettingsRecord(SortedMap<String, String> values) {
     }
 
     /** The name of an entity type never contains a colon. */
-    private static String scopeOfCluster(String clusterName) {
+    static String scopeOfCluster(String clusterName) {
         return "muster:cluster:" + clusterName;
     }
 

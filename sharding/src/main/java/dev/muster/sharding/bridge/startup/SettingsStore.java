@@ -76,7 +76,7 @@ final class SettingsStore {
      * Retries because nodes that start together take the fence from each other, and because the store may still be
      * starting.
      */
-    private static SettingsRecord withRetries(Supplier<SettingsRecord> attempt) {
+    static <T> T withRetries(Supplier<T> attempt) {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             try {
@@ -102,7 +102,7 @@ final class SettingsStore {
                 failure);
     }
 
-    private static <T> T await(CompletionStage<T> stage) {
+    static <T> T await(CompletionStage<T> stage) {
         try {
             return stage.toCompletableFuture().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {

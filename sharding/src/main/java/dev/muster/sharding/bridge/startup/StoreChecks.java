@@ -174,8 +174,15 @@ public final class StoreChecks {
                         requests));
         if (contract.types().isEmpty()) {
             // Nodes that start together with this one can then see that the store has no older data to scan.
-            settingsStore.update(this::withLocalTypes);
+            // The types that another cluster has claimed meanwhile stay with it.
+            settingsStore.update(found ->
+                    withLocalTypes(found).withValuesOf(found, found.scopesWith(HOSTED_BY, host -> true), HOSTED_BY));
         }
+    }
+
+    /** Rejects this node before it joins if another running cluster hosts one of its application's types. */
+    public void requireNoOtherHost(OtherClusters others) {
+        others.check(settingsStore.read(), storedTypes.keySet());
     }
 
     /**
@@ -185,7 +192,7 @@ public final class StoreChecks {
      * @param usesClusterRecord whether the members of this cluster are listed in its cluster record
      * @throws StartupRejectedException if a check fails
      */
-    public void checkAfterJoin(ReleaseContract contract, boolean usesClusterRecord) {
+    public void checkAfterJoin(ReleaseContract contract, boolean usesClusterRecord, OtherClusters others) {
         SettingsRecord record = settingsStore.read();
         requireNoUnfinishedReshard(record);
         if (isFirstMemberOfNewRelease()
@@ -197,7 +204,8 @@ public final class StoreChecks {
                 contract, record, hostedTypesOf(Cluster.get(system).selfMember(), contract), this::isHostedByMember);
         settingsStore.update(found -> {
             requireSameSettings(found);
-            return missingTypes.apply(withLocalSettings(withLocalTypes(withTypesLackedByMembers(found, contract)))
+            SettingsRecord claimed = others.claim(found, storedTypes.keySet(), this::isHostedByMember);
+            return missingTypes.apply(withLocalSettings(withLocalTypes(withTypesLackedByMembers(claimed, contract)))
                     .withClusterRecordUse(clusterName, usesClusterRecord));
         });
     }
