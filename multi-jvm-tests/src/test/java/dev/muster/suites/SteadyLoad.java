@@ -9,6 +9,7 @@ import dev.muster.testkit.ClusterNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,12 +34,15 @@ final class SteadyLoad {
         Map<String, String> findLagging(List<Mark> running, List<Mark> stopped);
 
         List<SteadyTopics.Violation> takeTopicViolations();
+
+        Set<SteadyTopics.Announcement> failedAnnouncements();
     }
 
     private final Cluster cluster;
     private final Map<ClusterNode, Worker> workers = new LinkedHashMap<>();
     private final List<Mark> stopped = new ArrayList<>();
     private final Map<String, Long> permittedGapsByTape = new HashMap<>();
+    private final Set<SteadyTopics.Announcement> failedAnnouncements = new HashSet<>();
     private int workerCount;
 
     SteadyLoad(Cluster cluster) {
@@ -57,9 +61,9 @@ final class SteadyLoad {
 
     /** Stops the node's worker without a flush. All that it has sent and written must still arrive. */
     void stopOn(ClusterNode node) {
-        Worker worker = workers.remove(node);
-        stopped.add(worker.stop());
-        assertThat(worker.takeTopicViolations()).as("topics on %s", node).isEmpty();
+        stopped.add(workers.get(node).stop());
+        requireTopicsIntact(node, false);
+        workers.remove(node);
     }
 
     /** Forgets the worker of a node that is about to die, and whose latest tells and writes may die with it. */
@@ -172,9 +176,16 @@ final class SteadyLoad {
                     .as("gaps in the tells between living nodes at %s", tape)
                     .isZero();
         });
-        workers.forEach((node, worker) -> assertThat(worker.takeTopicViolations())
-                .filteredOn(violation -> !(hasNodeDied && violation.isHandlerLoss()))
+        members().forEach(node -> requireTopicsIntact(node, hasNodeDied));
+    }
+
+    private void requireTopicsIntact(ClusterNode node, boolean hasNodeDied) {
+        List<SteadyTopics.Violation> violations = workers.get(node).takeTopicViolations();
+        workers.values().forEach(worker -> failedAnnouncements.addAll(worker.failedAnnouncements()));
+        assertThat(violations)
+                .filteredOn(violation -> violation.missing() == null
+                        || !(hasNodeDied || failedAnnouncements.contains(violation.missing())))
                 .as("topics on %s", node)
-                .isEmpty());
+                .isEmpty();
     }
 }

@@ -11,6 +11,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 
 /**
  * Publishes numbered messages to topics, both directly and through an entity's handler, and checks that this node's
@@ -19,6 +21,7 @@ import java.util.Set;
 final class SteadyTopics {
     private static final List<String> TOPICS = SteadyWorker.names("topic-", 4);
     private static final String THROUGH_HANDLER = " through a handler";
+    private static final Set<Announcement> FAILED = ConcurrentHashMap.newKeySet();
 
     /**
      * A message on a topic.
@@ -30,9 +33,13 @@ final class SteadyTopics {
     /**
      * A broken promise of a topic.
      *
-     * @param isHandlerLoss whether a handler's message was lost without a gap, which the death of a node permits
+     * @param missing a handler's message that was skipped without a gap, if that is the violation. It is permitted if
+     *     a node has died, or if the handler has learned that the message was not published.
      */
-    public record Violation(String description, boolean isHandlerLoss) implements Serializable {}
+    public record Violation(String description, Announcement missing) implements Serializable {}
+
+    /** Identifies a message that a handler publishes. */
+    public record Announcement(String topic, String publisher, long number) implements Serializable {}
 
     /** Publishes to the topic whose name is its id. */
     static final class Announcer extends Entity<Announcer> {
@@ -40,7 +47,13 @@ final class SteadyTopics {
 
         Announcer() {
             on(Announce.class, announce -> {
-                topic(id(), Message.class).publish(announce.message());
+                Message message = announce.message();
+                Announcement announcement = new Announcement(id(), message.publisher(), message.number());
+                var unused = topic(id(), Message.class).publish(message).whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        FAILED.add(announcement);
+                    }
+                });
                 return done();
             });
         }
@@ -102,14 +115,19 @@ final class SteadyTopics {
         if (before != null && message.number() <= before.number()) {
             report(source + " delivered " + message.number() + " after " + before.number());
         } else if (before != null && message.previous() > before.number() && !hasHadGap) {
-            violations.add(new Violation(
-                    source + " skipped from " + before.number() + " to " + message.number() + " without a gap",
-                    message.publisher().endsWith(THROUGH_HANDLER)));
+            String description = source + " skipped from " + before.number() + " to " + message.number();
+            if (message.publisher().endsWith(THROUGH_HANDLER)) {
+                LongStream.range(before.number() + 1, message.number())
+                        .mapToObj(number -> new Announcement(topic, message.publisher(), number))
+                        .forEach(missing -> violations.add(new Violation(description, missing)));
+            } else {
+                report(description);
+            }
         }
     }
 
     private synchronized void report(String description) {
-        violations.add(new Violation(description, false));
+        violations.add(new Violation(description, null));
     }
 
     /** Returns the sources of the marked worker from which no message that was sent after the mark has arrived. */
@@ -124,6 +142,11 @@ final class SteadyTopics {
             }
         }
         return silent;
+    }
+
+    /** Returns the messages whose publication has failed in a handler on this node. */
+    static Set<Announcement> failedAnnouncements() {
+        return Set.copyOf(FAILED);
     }
 
     synchronized List<Violation> takeViolations() {

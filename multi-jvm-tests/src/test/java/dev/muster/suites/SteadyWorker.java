@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -237,5 +238,10 @@ final class SteadyWorker implements SteadyLoad.Worker {
     @Override
     public List<SteadyTopics.Violation> takeTopicViolations() {
         return topics.takeViolations();
+    }
+
+    @Override
+    public Set<SteadyTopics.Announcement> failedAnnouncements() {
+        return SteadyTopics.failedAnnouncements();
     }
 }
