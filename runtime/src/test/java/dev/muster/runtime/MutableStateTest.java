@@ -241,8 +241,7 @@ class MutableStateTest {
                         new UpcastRegistry())
                 .schema();
         forEachNode(type -> type.rollout()
-                .setOtherReleases(
-                        List.of(new OtherRelease(Map.of("Log", type.protocol().schema()), Map.of("Log", former)))));
+                .setOtherReleases(List.of(new OtherRelease(Map.of("Log", type.protocol()), Map.of("Log", former)))));
     }
 
     private void endRolloutThatHoldsBack(CompletionStage<?> reply) {

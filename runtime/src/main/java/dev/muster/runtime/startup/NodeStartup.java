@@ -437,8 +437,8 @@ public final class NodeStartup {
                 joiner::clusterId,
                 name -> NodeStore.open(system).witness(name));
         OtherMembers otherMembers = new OtherMembers(system.classicSystem(), plan.protocolHash());
-        ReleaseAdmission admission =
-                new ReleaseAdmission(system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
+        ReleaseAdmission admission = new ReleaseAdmission(
+                system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
         Subscription subscription = membership.subscribe(listener);
         try {
             ReleaseContract stored = awaitContract(releaseManager.readContract());

@@ -85,7 +85,8 @@ final class StoreWatcher {
         Map<Integer, List<Integer>> committed = new TreeMap<>();
         for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
             if (entry.payload() instanceof StoredEvent stored) {
-                Mark mark = (Mark) protocolOf(Journaled.class).decodeEvent(stored.event()).valueEvenIfPartial();
+                Mark mark = (Mark)
+                        protocolOf(Journaled.class).decodeEvent(stored.event()).valueEvenIfPartial();
                 committed
                         .computeIfAbsent(mark.attempt(), any -> new ArrayList<>())
                         .add(mark.attempt());
@@ -135,7 +136,8 @@ final class StoreWatcher {
             model.onErased(entity);
             return;
         }
-        List<Integer> marks = ((Ledger) protocolOf(Stateful.class).decodeState(stored.state()).valueEvenIfPartial()).attempts();
+        List<Integer> marks =
+                ((Ledger) protocolOf(Stateful.class).decodeState(stored.state()).valueEvenIfPartial()).attempts();
         while (marks.size() > entity.marks.size()) {
             int next = marks.get(entity.marks.size());
             model.onCommit(model.attempt(next));
@@ -151,7 +153,8 @@ final class StoreWatcher {
 
     private void readWorkflow(String id, StoredData data) {
         if (data.state().orElse(null) instanceof StoredState stored) {
-            workflows.onStored(id, (WorkflowState<?>) protocolOf(Flow.class).decodeState(stored.state()).valueEvenIfPartial());
+            workflows.onStored(id, (WorkflowState<?>)
+                    protocolOf(Flow.class).decodeState(stored.state()).valueEvenIfPartial());
         } else {
             workflows.onErased(id);
         }

@@ -91,7 +91,9 @@ public final class StoredEntityInspector {
     public Optional<JsonValue> inspectEvent(Object stored) {
         return stored instanceof StoredEvent event
                 ? Optional.of(toJsonUpcastIfPossible(
-                        event.event(), encoded -> protocol.encodeEvent(protocol.decodeEvent(encoded).valueEvenIfPartial())))
+                        event.event(),
+                        encoded -> protocol.encodeEvent(
+                                protocol.decodeEvent(encoded).valueEvenIfPartial())))
                 : Optional.empty();
     }
 
@@ -116,7 +118,9 @@ public final class StoredEntityInspector {
     public JsonValue inspectState(Object stored) {
         if (stored instanceof StoredState state) {
             return toJsonUpcastIfPossible(
-                    state.state(), encoded -> protocol.encodeState(protocol.decodeState(encoded).valueEvenIfPartial()));
+                    state.state(),
+                    encoded ->
+                            protocol.encodeState(protocol.decodeState(encoded).valueEvenIfPartial()));
         }
         throw new IllegalStateException("expected an entity's state in the store, but found a "
                 + stored.getClass().getName());

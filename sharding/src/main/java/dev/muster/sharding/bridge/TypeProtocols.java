@@ -1,8 +1,5 @@
 package dev.muster.sharding.bridge;
 
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
@@ -18,6 +15,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The protocols of an application's entity types. This is the implementation of {@link ProtocolTable}. Immutable. */

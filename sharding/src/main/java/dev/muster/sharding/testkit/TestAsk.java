@@ -112,7 +112,8 @@ final class TestAsk implements ExpiringAsk {
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() == ReplyStatus.SUCCESS) {
-            completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value()).valueEvenIfPartial());
+            completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value())
+                    .valueEvenIfPartial());
         } else {
             fail(FailureCodec.decode(answer));
         }

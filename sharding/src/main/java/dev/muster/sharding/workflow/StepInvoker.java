@@ -115,7 +115,8 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
 
     /** Returns whether a state's plans leave so much room that it certainly fits, provided that it has no flow. */
     boolean leavesRoom(@Nullable Object initialPlan, Object currentPlan) {
-        return plans().encodeUnchecked(initialPlan).length + plans().encodeUnchecked(currentPlan).length < MAX_STATE_BYTES / 2;
+        return plans().encodeUnchecked(initialPlan).length + plans().encodeUnchecked(currentPlan).length
+                < MAX_STATE_BYTES / 2;
     }
 
     /** Is like {@link #requireStorable}, for a state whose plans are known to be readable. */

@@ -1,6 +1,5 @@
 package dev.muster.sharding.workflow;
 
-import java.util.Optional;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -11,6 +10,7 @@ import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

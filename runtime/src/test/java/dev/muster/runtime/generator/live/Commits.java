@@ -76,7 +76,9 @@ final class Commits {
                 data.journal().tailMap(highestSequenceNr, false).values()) {
             highestSequenceNr = entry.sequenceNr();
             if (entry.payload() instanceof StoredEvent stored) {
-                events.put(entry.sequenceNr(), ((Ledger.Stamped) protocol.decodeEvent(stored.event()).valueEvenIfPartial()).stamp());
+                events.put(
+                        entry.sequenceNr(),
+                        ((Ledger.Stamped) protocol.decodeEvent(stored.event()).valueEvenIfPartial()).stamp());
             }
         }
         if (data.highestSequenceNr() > highestSequenceNr) {

@@ -1,6 +1,5 @@
 package dev.muster.sharding.bridge.startup;
 
-import java.util.function.Predicate;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.release.OtherMembers;
 import dev.muster.sharding.cluster.release.ReleaseContract;
@@ -13,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.cluster.Member;
@@ -50,6 +50,10 @@ public final class ReleaseAdmission {
 
     /** Searches the store for the values that are at risk. */
     public void requireReadableStore(ReleaseContract contract) {
+        requireReadableStore(contract, false);
+    }
+
+    private void requireReadableStore(ReleaseContract contract, boolean isWriterRunning) {
         List<DataRisk> risks = risksOf(contract);
         if (!risks.isEmpty()) {
             LOG.info(
@@ -58,9 +62,10 @@ public final class ReleaseAdmission {
         }
         storedData
                 .findLoss(risks)
-                .or(() -> storedData.findLostSnapshot(contract, deletesEvents))
+                .or(() -> storedData.findLostSnapshot(contract, deletesEvents, isWriterRunning))
                 .ifPresent(loss -> {
-                    throw new StartupRejectedException(ReleaseManager.UnreadableStoreException.messageFor(List.of(loss)));
+                    throw new StartupRejectedException(
+                            ReleaseManager.UnreadableStoreException.messageFor(List.of(loss)));
                 });
     }
 
@@ -81,7 +86,7 @@ public final class ReleaseAdmission {
                     exclusive.get(), "muster.keep-rollback lets the previous release come back. Turn it off");
         }
         contract.findOngoingRisks(protocols, memberHashes).stream().findFirst().ifPresent(this::awaitRestrictedMembers);
-        requireReadableStore(contract);
+        requireReadableStore(contract, !memberHashes.isEmpty());
         return exclusive.isPresent();
     }
 

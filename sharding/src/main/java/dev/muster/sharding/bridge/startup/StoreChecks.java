@@ -1,10 +1,10 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.bridge.TypeProtocols;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
+import dev.muster.sharding.bridge.TypeProtocols;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
@@ -147,7 +147,8 @@ public final class StoreChecks {
 
     /** Returns whether this release or an earlier one deletes old events of a type. */
     public boolean deletesEvents(String type) {
-        return typesWithRetention.contains(type) || settingsStore.read().get(type, DELETES_EVENTS).isPresent();
+        return typesWithRetention.contains(type)
+                || settingsStore.read().get(type, DELETES_EVENTS).isPresent();
     }
 
     /**

@@ -1,31 +1,27 @@
 package dev.muster.sharding.bridge.startup;
 
-import java.util.function.Predicate;
 import dev.muster.sharding.cluster.release.ReleaseContract;
-import dev.muster.sharding.foundation.schema.SchemaComparison;
-import java.util.concurrent.atomic.AtomicBoolean;
-import dev.muster.sharding.foundation.codec.Decoded;
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
-import dev.muster.sharding.foundation.codec.TextValueCodecs;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.schema.DataRisk;
-import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -58,17 +54,25 @@ public final class StoredDataCheck {
      * deleted.
      *
      * @param deletesEvents tests whether any release may have deleted old events of a type
+     * @param isWriterRunning whether another release still serves, and so may replace a snapshot with any value
      */
-    public Optional<String> findLostSnapshot(ReleaseContract contract, Predicate<String> deletesEvents) {
+    public Optional<String> findLostSnapshot(
+            ReleaseContract contract, Predicate<String> deletesEvents, boolean isWriterRunning) {
         for (TypeProtocol protocol : protocols) {
             boolean isRollback = contract.isRollback(protocol.name(), protocols);
             // Only the contract's release can have deleted events, because no release does during a rollout.
             List<DataRisk> risks = contract.readerSchema(protocol.name())
-                    .map(writer -> new SchemaComparison(writer, protocol.schema(), name -> false).findRisksInSnapshots(isRollback))
+                    .map(writer -> new SchemaComparison(writer, protocol.schema(), name -> false)
+                            .findRisksInSnapshots(isRollback))
                     .orElse(List.of());
             if (!risks.isEmpty() && deletesEvents.test(protocol.name())) {
                 Search search = new Search(protocol, risks);
-                Optional<String> loss = scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isRollback));
+                boolean mayTurnUnreadable =
+                        isWriterRunning && risks.stream().anyMatch(risk -> risk.kind() != DataRisk.Kind.UNLIKELY);
+                Predicate<SelectedSnapshot> isReadable =
+                        snapshot -> !mayTurnUnreadable && search.isReadable(snapshot, isRollback);
+                Optional<String> loss =
+                        scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isReadable));
                 if (loss.isPresent()) {
                     return loss;
                 }
@@ -143,31 +147,33 @@ public final class StoredDataCheck {
                             + " schema or applyVersion");
         }
 
-        Optional<String> checkSnapshots(String persistenceId, boolean isRollback) {
+        Optional<String> checkSnapshots(String persistenceId, Predicate<SelectedSnapshot> isReadable) {
             long newestNr = 0;
             long readableNr = 0;
             for (SelectedSnapshot snapshot : readSnapshots(entityOf(persistenceId))) {
                 long sequenceNr = snapshot.metadata().sequenceNr();
                 newestNr = Math.max(newestNr, sequenceNr);
-                readableNr = isReadable(snapshot, isRollback) ? Math.max(readableNr, sequenceNr) : readableNr;
+                readableNr = isReadable.test(snapshot) ? Math.max(readableNr, sequenceNr) : readableNr;
             }
             return readableNr == newestNr || hasEntry(persistenceId, readableNr + 1) || startsAtErasure(persistenceId)
                     ? Optional.empty()
                     : Optional.of(describe(risks, persistenceId) + ", whose older events are deleted");
         }
 
-        private boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
+        boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
             if (!(snapshot.snapshot() instanceof StoredState stored)) {
                 return false;
             }
             SnapshotSchema schema = protocol.snapshotSchema();
-            SnapshotSchema.Usability usability = schema.usabilityOf(stored.state(), TypeStorage.fingerprintOf(snapshot));
+            SnapshotSchema.Usability usability =
+                    schema.usabilityOf(stored.state(), TypeStorage.fingerprintOf(snapshot));
             if (usability == SnapshotSchema.Usability.USABLE || usability == SnapshotSchema.Usability.UNUSABLE) {
                 return usability == SnapshotSchema.Usability.USABLE;
             }
             Decoded decoded = schema.readExactly(stored.state());
             return StoredValues.isReadWhole(decoded, stored.state().cbor(), risks)
-                    && decoded.findIgnored(ignored -> isRollback && !protocol.schema().declaresDropOf(ignored.component()))
+                    && decoded.findIgnored(
+                                    ignored -> isRollback && !protocol.schema().declaresDropOf(ignored.component()))
                             .isEmpty();
         }
 

@@ -19,7 +19,8 @@ final class StoredValues {
 
     static boolean isReadWhole(Decoded decoded, Cbor stored, List<DataRisk> risks) {
         return decoded.change().isEmpty()
-                && decoded.findIgnored(ignored -> risks.stream().anyMatch(risk -> isLoss(ignored, risk, decoded, stored)))
+                && decoded.findIgnored(
+                                ignored -> risks.stream().anyMatch(risk -> isLoss(ignored, risk, decoded, stored)))
                         .isEmpty();
     }
 
@@ -27,9 +28,11 @@ final class StoredValues {
         String recordName = ignored.component().recordName();
         ComponentReplacement replacement = risk.replacement();
         if (replacement == null) { // Something else, such as a map, may be read as this record.
-            return risk.changedType() != null && List.of(risk.changedType().split("[<>\\[\\], ]+")).contains(recordName);
+            return risk.changedType() != null
+                    && List.of(risk.changedType().split("[<>\\[\\], ]+")).contains(recordName);
         }
-        if (!replacement.lost().equals(ignored.component().name()) || !isSameRecord(replacement.recordName(), recordName)) {
+        if (!replacement.lost().equals(ignored.component().name())
+                || !isSameRecord(replacement.recordName(), recordName)) {
             return false;
         }
         List<Decoded.Absent> successors = decoded.absent().stream()
@@ -42,11 +45,14 @@ final class StoredValues {
                     .anyMatch(absent -> !absent.type().isPrimitive()
                             && TypeCodec.of(absent.type(), absent.name()).canHold(empty));
         }
-        // Without a successor that is absent, the writer had both components, or the value has no record for the new one.
+        // Without a successor that is absent, the writer had both components, or the value has no record for the new
+        // one.
         return !successors.isEmpty()
                 || replacement.gained().isEmpty()
                 || (replacement.isMove()
-                        && WireCodec.readTree(stored.bytes()).findValues(replacement.lost()).size()
+                        && WireCodec.readTree(stored.bytes())
+                                        .findValues(replacement.lost())
+                                        .size()
                                 == decoded.countIgnored(replacement.lost()));
     }
 

@@ -157,7 +157,8 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private void refreshRolloutState() {
         updateMemberReleases();
         boolean wasMixed = tracker.hasSeenOtherRelease();
-        tracker.onMembersObserved(!otherReleaseHashes.isEmpty() || !otherMembers.hashes().isEmpty(), System.nanoTime());
+        tracker.onMembersObserved(
+                !otherReleaseHashes.isEmpty() || !otherMembers.hashes().isEmpty(), System.nanoTime());
         if (tracker.hasSeenOtherRelease() && !wasMixed) {
             LOG.info("Rollout in progress: members of two releases are running, and only data that both can "
                     + "read is stored");

@@ -1,7 +1,5 @@
 package dev.muster.sharding.cluster.release;
 
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
@@ -15,6 +13,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Checks whether a cluster can be moved from one release to another, one node at a time. */
 public final class RolloutCheck {
@@ -103,10 +103,12 @@ public final class RolloutCheck {
         return List.copyOf(problems);
     }
 
-    private static Stream<Incompatibility> findLostSnapshots(EntitySchema writer, EntitySchema reader, boolean isRollback) {
-        return new SchemaComparison(writer, reader, name -> false).findRisksInSnapshots(isRollback).stream()
-                .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
-                .map(DataRisk::incompatibility);
+    private static Stream<Incompatibility> findLostSnapshots(
+            EntitySchema writer, EntitySchema reader, boolean isRollback) {
+        return new SchemaComparison(writer, reader, name -> false)
+                .findRisksInSnapshots(isRollback).stream()
+                        .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
+                        .map(DataRisk::incompatibility);
     }
 
     private static ReleaseContract toContract(SortedMap<String, EntitySchema> types) {

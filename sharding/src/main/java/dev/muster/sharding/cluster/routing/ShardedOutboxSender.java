@@ -1,14 +1,12 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.foundation.codec.Decoded;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
-import java.util.Optional;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -21,7 +19,9 @@ import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
@@ -17,6 +16,7 @@ import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.observation.Tracer;

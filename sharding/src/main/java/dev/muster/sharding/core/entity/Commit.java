@@ -222,7 +222,8 @@ final class Commit {
         try {
             Cbor encoded = protocol().encodeReply(requestType, reply.value());
             bytes += encoded.size();
-            return new BehaviorOutput.Reply(protocol().decodeReply(requestType, encoded).valueEvenIfPartial());
+            return new BehaviorOutput.Reply(
+                    protocol().decodeReply(requestType, encoded).valueEvenIfPartial());
         } catch (RuntimeException | StackOverflowError unserializable) { // Sending it reports this to its caller.
             state = State.FULL;
             return reply;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.foundation.codec.Decoded;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
-import java.util.Optional;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 

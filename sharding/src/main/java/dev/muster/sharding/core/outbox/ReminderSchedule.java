@@ -111,7 +111,11 @@ final class ReminderSchedule {
                 ReplyTurn.Answer.class,
                 due.trace(),
                 () -> answer.status() == ReplyStatus.SUCCESS
-                        ? ReplyTurn.receiveReply(instance, message, sent, typeContext.outboxSender().decodeReply(message, answer.value()))
+                        ? ReplyTurn.receiveReply(
+                                instance,
+                                message,
+                                sent,
+                                typeContext.outboxSender().decodeReply(message, answer.value()))
                         : behavior.receiveRejection(
                                 message.tag(),
                                 sent,

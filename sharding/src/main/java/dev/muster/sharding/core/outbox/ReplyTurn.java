@@ -1,8 +1,5 @@
 package dev.muster.sharding.core.outbox;
 
-import dev.muster.sharding.foundation.codec.Decoded;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
@@ -16,10 +13,13 @@ import dev.muster.sharding.core.entity.EntityFailure;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.outbox.MessageRelay.SendOutcome;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -103,7 +103,10 @@ final class ReplyTurn extends Turn {
     static @Nullable List<BehaviorOutput> receiveReply(
             EntityInstance instance, OutgoingMessage message, Object request, @Nullable Object reply) {
         UnreadComponent newer = reply instanceof Decoded decoded
-                ? instance.typeContext().outboxSender().findNewerInReply(message, decoded).orElse(null)
+                ? instance.typeContext()
+                        .outboxSender()
+                        .findNewerInReply(message, decoded)
+                        .orElse(null)
                 : null;
         if (newer != null && instance.behavior().handlers().usesReply(message.tag(), request)) {
             throw new ReleaseMismatchException("the reply has a value in the component " + newer.name() + " of "
@@ -155,7 +158,8 @@ final class ReplyTurn extends Turn {
                         rejected.code().orElse(null),
                         String.valueOf(rejected.getMessage()),
                         rejected.outcome() == RequestOutcome.APPLIED)
-                : EncodedReply.success(instance().typeContext().outboxSender().encodeReply(message, valueOf(outcome.reply())));
+                : EncodedReply.success(
+                        instance().typeContext().outboxSender().encodeReply(message, valueOf(outcome.reply())));
         relay.tracker().beginDeferredReply(new DeferredOutboxReply(message, answer));
         return instance().behavior().storeDeliveryState();
     }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.DeletedEntriesException;
 import dev.muster.membership.store.JournalEntry;
@@ -8,6 +7,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;

@@ -1,12 +1,11 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
-import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import java.util.List;

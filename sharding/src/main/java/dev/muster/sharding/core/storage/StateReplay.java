@@ -1,11 +1,11 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Decoded;
-import org.jspecify.annotations.Nullable;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the state of an event-sourced entity from a snapshot and the journal entries that follow it. An activation

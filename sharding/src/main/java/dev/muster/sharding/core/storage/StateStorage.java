@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
@@ -9,6 +8,7 @@ import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.request.EntityName;

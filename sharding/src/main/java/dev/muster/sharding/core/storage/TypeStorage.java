@@ -1,12 +1,12 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.SnapshotSettings;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;

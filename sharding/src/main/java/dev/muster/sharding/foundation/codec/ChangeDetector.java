@@ -82,7 +82,8 @@ final class ChangeDetector extends DelegatingDeserializer {
         Object decoded = super.deserialize(stored.asParserOnFirstToken(), context);
         if (decoded != null && !isSame(context.readTree(stored.asParserOnFirstToken()), decoded)) {
             Objects.requireNonNull(Decoded.of(context))
-                    .addChange("a value changes when it is read as " + decoded.getClass().getSimpleName());
+                    .addChange("a value changes when it is read as "
+                            + decoded.getClass().getSimpleName());
         }
         return decoded;
     }

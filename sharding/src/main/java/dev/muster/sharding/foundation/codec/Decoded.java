@@ -1,12 +1,12 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Map;
-import java.util.LinkedHashMap;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -30,7 +30,8 @@ public final class Decoded {
      * @param emptyValue the value if it is null, zero, false or empty, which may only stand for no value; null for any
      *     other value, and for one that has a {@linkplain PresenceMarks presence mark}
      */
-    public record Ignored(UnreadComponent component, @Nullable JsonNode emptyValue) {
+    public record Ignored(
+            UnreadComponent component, @Nullable JsonNode emptyValue) {
         public boolean isNull() {
             return emptyValue != null && emptyValue.isNull();
         }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Objects;
 import dev.muster.sharding.foundation.codec.Component.Presence;
 import dev.muster.sharding.foundation.codec.KotlinMetadata.Kind;
 import dev.muster.sharding.foundation.codec.KotlinMetadata.Parameter;
@@ -16,6 +15,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Set;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Another release that is running in the cluster or may be rolled back to, and so must be able to read the requests and

@@ -108,7 +108,8 @@ final class ReadBackComparison {
         }
         Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
         return before.entrySet().stream()
-                .allMatch(entry -> byKey.containsKey(entry.getKey()) && isSame(entry.getValue(), byKey.get(entry.getKey())));
+                .allMatch(entry ->
+                        byKey.containsKey(entry.getKey()) && isSame(entry.getValue(), byKey.get(entry.getKey())));
     }
 
     private boolean hasSameElements(Collection<?> before, Collection<?> after) {

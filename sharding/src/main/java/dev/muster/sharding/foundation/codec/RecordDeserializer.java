@@ -128,7 +128,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         try {
             return slot.deserializer().deserialize(in, context);
         } catch (JsonMappingException | RuntimeException failure) {
-            throw JsonMappingException.wrapWithPath(failure, type.getRawClass(), slot.absence().name());
+            throw JsonMappingException.wrapWithPath(
+                    failure, type.getRawClass(), slot.absence().name());
         }
     }
 
@@ -148,7 +149,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
     }
 
     /** Sets the arguments that are null or missing, and returns those that take their Kotlin default instead. */
-    private BitSet fillIn(@Nullable Object[] arguments, boolean[] isStored, JsonParser in, DeserializationContext context)
+    private BitSet fillIn(
+            @Nullable Object[] arguments, boolean[] isStored, JsonParser in, DeserializationContext context)
             throws IOException {
         BitSet defaulted = new BitSet(0);
         for (int index = 0; index < arguments.length; index++) {

@@ -111,7 +111,8 @@ public final class RolloutGuard {
      * recovery.
      */
     public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, Decoded event) {
-        return event.findIgnored(ignored -> hasValue(ignored) && (isInProgress() || isKnownNewer(protocol, ignored.component())));
+        return event.findIgnored(
+                ignored -> hasValue(ignored) && (isInProgress() || isKnownNewer(protocol, ignored.component())));
     }
 
     /**
@@ -136,8 +137,8 @@ public final class RolloutGuard {
     /** Is like {@link #findIgnoredInEvent} for a snapshot. The history does not cover the states of event-sourced entities. */
     public Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, Decoded state) {
         String current = protocol.snapshotSchema().currentStateName();
-        return state.findIgnored(
-                ignored -> mayHaveUnknownComponents() && ignored.component().storedName().equals(current));
+        return state.findIgnored(ignored ->
+                mayHaveUnknownComponents() && ignored.component().storedName().equals(current));
     }
 
     private boolean hasValue(Decoded.Ignored ignored) {

@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.UnserializableMessage;
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

@@ -1,27 +1,27 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.membership.log.MutedThreads;
-import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.exc.InputCoercionException;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import dev.muster.membership.log.MutedThreads;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Encodes and decodes the values of one type in the format of {@link WireCodec}. Instances should be reused, because
@@ -173,9 +173,12 @@ public final class TypeCodec {
             return Optional.empty();
         }
         ReadBackComparison.findDifference(copy, decode(encode(copy)), false)
-                .filter(again -> ReadBackComparison.findDifference(value, copy, true).isEmpty())
+                .filter(again ->
+                        ReadBackComparison.findDifference(value, copy, true).isEmpty())
                 .map(Difference::component)
-                .filter(list -> !HAS_WARNED_OF_ORDER.get(list.field().getDeclaringClass()).getAndSet(true))
+                .filter(list -> !HAS_WARNED_OF_ORDER
+                        .get(list.field().getDeclaringClass())
+                        .getAndSet(true))
                 .ifPresent(list -> LOG.warn(
                         MutedThreads.NEVER_MUTED,
                         "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"

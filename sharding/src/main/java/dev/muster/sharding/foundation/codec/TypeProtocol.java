@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Objects;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
@@ -12,6 +11,7 @@ import dev.muster.sharding.spi.StoresState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -254,7 +254,8 @@ public final class TypeProtocol {
         }
         TypeCodec codec = requests.getByWireName(stored).request();
         try {
-            return PresenceMarks.findMarkedNames(codec.encodeWithMarks(Objects.requireNonNull(codec.decode(stored.cbor()))));
+            return PresenceMarks.findMarkedNames(
+                    codec.encodeWithMarks(Objects.requireNonNull(codec.decode(stored.cbor()))));
         } catch (UnserializableMessage fromOtherRelease) {
             return Set.of();
         }
@@ -398,8 +399,9 @@ public final class TypeProtocol {
         return !hasMutableState || mutableEvents.isEmpty()
                 ? newEvents
                 : newEvents.stream()
-                        .map(event ->
-                                mutableEvents.contains(event.getClass()) ? decodeEvent(encodeEvent(event)).valueEvenIfPartial() : event)
+                        .map(event -> mutableEvents.contains(event.getClass())
+                                ? decodeEvent(encodeEvent(event)).valueEvenIfPartial()
+                                : event)
                         .toList();
     }
 
@@ -414,7 +416,9 @@ public final class TypeProtocol {
         return downcast == null
                 ? null
                 : events.encodeLegacy(
-                        WireNames.nameOf(downcast.legacy()), downcast.legacy(), downcast.function().apply(event));
+                        WireNames.nameOf(downcast.legacy()),
+                        downcast.legacy(),
+                        downcast.function().apply(event));
     }
 
     /** Downcasts the state and encodes the result; returns null if it has no downcast. */
@@ -423,7 +427,8 @@ public final class TypeProtocol {
         Downcast downcast = downcasts.get(DurableEntity.class);
         return downcast == null
                 ? null
-                : states.encodeLegacy(name, downcast.legacy(), downcast.function().apply(state));
+                : states.encodeLegacy(
+                        name, downcast.legacy(), downcast.function().apply(state));
     }
 
     /** Decodes a stored event of any version, and upcasts it to the current one. */

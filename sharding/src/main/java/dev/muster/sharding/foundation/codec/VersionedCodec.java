@@ -10,7 +10,6 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes all versions of one entity type's events, or of its state. Each version has a wire name, which

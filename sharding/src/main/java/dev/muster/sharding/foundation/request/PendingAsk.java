@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.request;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
@@ -8,6 +7,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.SizeEstimator;
 import dev.muster.sharding.foundation.codec.WireNames;

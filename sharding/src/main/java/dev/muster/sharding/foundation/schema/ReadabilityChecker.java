@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.schema;
 
-import java.util.Set;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import java.math.BigDecimal;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -168,7 +168,8 @@ public final class ReadabilityChecker {
         if (mode == Mode.REQUEST) {
             for (Map.Entry<String, JsonNode> part : value.properties()) {
                 String name = part.getKey();
-                boolean hasValue = !isEmptyValue(part.getValue()) || (!part.getValue().isNull() && presentNames.contains(name));
+                boolean hasValue =
+                        !isEmptyValue(part.getValue()) || (!part.getValue().isNull() && presentNames.contains(name));
                 if (hasValue && !name.equals(TYPE_PROPERTY) && !components.containsKey(name)) {
                     return Optional.of("the component " + name);
                 }
@@ -354,7 +355,8 @@ public final class ReadabilityChecker {
                         || value.isDouble()
                         || (Double.isFinite(value.doubleValue())
                                 && BigDecimal.valueOf(value.doubleValue()).compareTo(value.decimalValue()) == 0);
-            case "BigDecimal" -> value.isBigDecimal() || value.isIntegralNumber() || Double.isFinite(value.doubleValue());
+            case "BigDecimal" ->
+                value.isBigDecimal() || value.isIntegralNumber() || Double.isFinite(value.doubleValue());
             default -> isIntegral(value) && fitsIntegralType(unboxedName, value.bigIntegerValue());
         };
     }

@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.schema;
 
-import java.util.List;
 import dev.muster.sharding.foundation.schema.Incompatibility.Severity;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

@@ -126,15 +126,21 @@ public final class SchemaComparison {
      */
     public List<DataRisk> findRisksInSnapshots(boolean isRollback) {
         findings.clear();
-        if (writer.isEventSourced() && reader.isEventSourced() && !writer.lines().equals(reader.lines())) {
-            compareVersions(writer.states(), writer.legacyStates(), reader.states().keySet(), reader, (name, type) -> {
-                isSnapshot = reader.states().containsKey(name);
-                if (isSnapshot && writer.states().containsKey(name) && !writer.hasSameApplyVersion(reader)) {
-                    report(Severity.ALL_VALUES, "the state was computed with another applyVersion", SNAPSHOT_REMEDY);
-                }
-                compareState(name, type);
-                isSnapshot = false;
-            });
+        if (writer.isEventSourced()
+                && reader.isEventSourced()
+                && !writer.lines().equals(reader.lines())) {
+            compareVersions(
+                    writer.states(), writer.legacyStates(), reader.states().keySet(), reader, (name, type) -> {
+                        isSnapshot = reader.states().containsKey(name);
+                        if (isSnapshot && writer.states().containsKey(name) && !writer.hasSameApplyVersion(reader)) {
+                            report(
+                                    Severity.ALL_VALUES,
+                                    "the state was computed with another applyVersion",
+                                    SNAPSHOT_REMEDY);
+                        }
+                        compareState(name, type);
+                        isSnapshot = false;
+                    });
         }
         overlap.unread().stream()
                 .filter(component -> isRollback && !reader.declaresDropOf(component))
@@ -207,16 +213,28 @@ public final class SchemaComparison {
         }
         if (writer.isEventSourced()) {
             compareVersions(
-                    writer.events(), writer.legacyEvents(), reader.events().keySet(), reader.storedTypes(), this::compareEvent);
+                    writer.events(),
+                    writer.legacyEvents(),
+                    reader.events().keySet(),
+                    reader.storedTypes(),
+                    this::compareEvent);
         } else {
             compareVersions(
-                    writer.states(), writer.legacyStates(), reader.states().keySet(), reader.storedTypes(), this::compareState);
+                    writer.states(),
+                    writer.legacyStates(),
+                    reader.states().keySet(),
+                    reader.storedTypes(),
+                    this::compareState);
         }
     }
 
     /** A legacy version is stored only by a downcast, unless it is the reader's current one. */
     private <T> void compareVersions(
-            Map<String, T> current, Map<String, T> legacy, Set<String> currentInReader, EntitySchema types, BiConsumer<String, T> compare) {
+            Map<String, T> current,
+            Map<String, T> legacy,
+            Set<String> currentInReader,
+            EntitySchema types,
+            BiConsumer<String, T> compare) {
         BiConsumer<String, T> compareStored =
                 (name, form) -> compareStoredValue(name, types, () -> compare.accept(name, form));
         current.forEach(compareStored);
@@ -327,7 +345,12 @@ public final class SchemaComparison {
     private void compareState(String name, SchemaType type) {
         SchemaType readType = reader.findReadableState(name);
         if (readType != null) {
-            compareTypes(new Location("the state", writer.isEventSourced() ? SNAPSHOT_REMEDY : newVersionRemedy(name, "upcastState")), type, readType);
+            compareTypes(
+                    new Location(
+                            "the state",
+                            writer.isEventSourced() ? SNAPSHOT_REMEDY : newVersionRemedy(name, "upcastState")),
+                    type,
+                    readType);
         } else {
             report(
                     Severity.ALL_VALUES,
@@ -361,7 +384,10 @@ public final class SchemaComparison {
                 noteChange(new ComponentChange(location, recordName, name, false, maxKind), read.keySet());
             }
             if (source == null && isSnapshot) {
-                report(Severity.ALL_VALUES, location.component(name).description() + " is not stored", location.remedy());
+                report(
+                        Severity.ALL_VALUES,
+                        location.component(name).description() + " is not stored",
+                        location.remedy());
             }
             if (type.isRequired() && (source == null || source.isNullable())) {
                 report(
@@ -569,7 +595,8 @@ public final class SchemaComparison {
                                 Comparator.comparingInt(source -> countFindings(() -> compare.accept(source, target)))),
                         target);
             }
-            compareAsUnlikely(() -> (isUnchanged ? removed : sources).forEach(source -> compare.accept(source, target)));
+            List<T> suspects = isUnchanged || !removed.isEmpty() ? removed : sources;
+            compareAsUnlikely(() -> suspects.forEach(source -> compare.accept(source, target)));
         }
     }
 

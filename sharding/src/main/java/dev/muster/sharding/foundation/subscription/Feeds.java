@@ -1,11 +1,11 @@
 package dev.muster.sharding.foundation.subscription;
 
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.Objects;
@@ -23,8 +23,8 @@ public final class Feeds {
     public static <R> LivePublisher<R> watch(PollTarget target, EncodedValue query, Class<?> queryClass) {
         Subscriptions.Source source =
                 new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass);
-        Function<Cbor, R> decoder =
-                reply -> (R) Objects.requireNonNull(target.protocol().decodeReply(queryClass, reply).valueEvenIfPartial());
+        Function<Cbor, R> decoder = reply -> (R) Objects.requireNonNull(
+                target.protocol().decodeReply(queryClass, reply).valueEvenIfPartial());
         return subscriber -> target.subscriptions()
                 .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
     }
@@ -36,7 +36,10 @@ public final class Feeds {
             // An upcast may return null, which readers of the event log also see as a gap.
             Decoded decoded = target.protocol().decodeEvent(stored);
             V event = (V) decoded.valueEvenIfPartial();
-            return event == null || target.rollout().findNewerInEvent(target.protocol(), decoded).isPresent()
+            return event == null
+                            || target.rollout()
+                                    .findNewerInEvent(target.protocol(), decoded)
+                                    .isPresent()
                     ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
                     : new Update.Item<>(position, event);
         });

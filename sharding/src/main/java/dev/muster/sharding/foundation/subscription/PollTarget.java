@@ -1,8 +1,8 @@
 package dev.muster.sharding.foundation.subscription;
 
-import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.WatchKey;

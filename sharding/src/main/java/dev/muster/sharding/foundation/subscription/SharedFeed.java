@@ -296,7 +296,8 @@ abstract class SharedFeed<T> {
     final boolean isPermanent(Throwable failure) {
         return failure instanceof EntityException typed
                 && !SubscriptionFailures.isTemporary(typed)
-                && !(typed.reason() == FailureReason.UNSERIALIZABLE && target.rollout().isInProgress());
+                && !(typed.reason() == FailureReason.UNSERIALIZABLE
+                        && target.rollout().isInProgress());
     }
 
     final void retryLater(int failureCount, Runnable attempt) {

@@ -231,7 +231,8 @@ final class SimulatedNetwork {
         }
         TypeProtocol protocol = message.origin().protocol();
         Object value = protocol.decodeReply(
-                protocol.requestClass((EncodedValue) message.delivery().request()), reply.value()).valueEvenIfPartial();
+                        protocol.requestClass((EncodedValue) message.delivery().request()), reply.value())
+                .valueEvenIfPartial();
         return value == null ? "done" : value.toString();
     }
 

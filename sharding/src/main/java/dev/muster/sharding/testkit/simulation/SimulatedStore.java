@@ -245,13 +245,17 @@ public final class SimulatedStore {
         if (protocol != null && payload instanceof StoredEvent stored) {
             cluster.trace().addToFingerprint(stored.event().cbor().hashCode());
             cluster.trace()
-                    .addNote(participantOf(persistenceId), () -> "stores " + protocol.decodeEvent(stored.event()).valueEvenIfPartial());
+                    .addNote(
+                            participantOf(persistenceId),
+                            () -> "stores "
+                                    + protocol.decodeEvent(stored.event()).valueEvenIfPartial());
         } else if (protocol != null && payload instanceof StoredState stored) {
             cluster.trace().addToFingerprint(stored.state().cbor().hashCode());
             cluster.trace()
                     .addNote(
                             participantOf(persistenceId),
-                            () -> StoredEntity.describeState(protocol.decodeState(stored.state()).valueEvenIfPartial()));
+                            () -> StoredEntity.describeState(
+                                    protocol.decodeState(stored.state()).valueEvenIfPartial()));
         }
     }
 

@@ -82,7 +82,8 @@ public final class StoredEntity {
         Object current = data.stateRecord().orElse(null);
         return () -> {
             boolean isCompensation = current instanceof StoredState stored
-                    && typeContext.protocol().decodeState(stored.state()).valueEvenIfPartial() instanceof WorkflowState<?> workflow
+                    && typeContext.protocol().decodeState(stored.state()).valueEvenIfPartial()
+                            instanceof WorkflowState<?> workflow
                     && workflow.progress().phase() == SagaPhase.UNDOING
                     && workflow.progress().step().equals(step);
             return "calls a service " + (isCompensation ? "to compensate" : "at") + " the step [" + step + "]";

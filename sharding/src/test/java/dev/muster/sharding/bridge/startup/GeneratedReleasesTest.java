@@ -144,8 +144,9 @@ class GeneratedReleasesTest {
 
         boolean isWhole;
         try {
-            Object decoded =
-                    isReply ? reader.decodeReply(reader.requestClass(request), reply).valueEvenIfPartial() : reader.decodeRequest(request);
+            Object decoded = isReply
+                    ? reader.decodeReply(reader.requestClass(request), reply).valueEvenIfPartial()
+                    : reader.decodeRequest(request);
             isWhole = isWhole(money, decoded, second.form().contains("dropped"), false);
         } catch (UnserializableMessage | ReleaseMismatchException unreadable) {
             isWhole = false;

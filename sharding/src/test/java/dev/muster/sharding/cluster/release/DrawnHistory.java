@@ -1,17 +1,12 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.Request;
-import dev.muster.sharding.EntityRef;
-import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.startup.StoredDataCheck;
@@ -30,15 +25,21 @@ import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
@@ -97,30 +98,38 @@ final class DrawnHistory implements AutoCloseable {
     }
 
     private boolean deploy(Release next, boolean finishes) {
-        String change = releases.get(Math.max(next.index, settled.index)).compiled.edition().change();
+        String change = releases.get(Math.max(next.index, settled.index))
+                .compiled
+                .edition()
+                .change();
         trace.append("\ndeploy " + next.index + " (" + change + ")" + (finishes ? "" : " as a canary"));
         List<TypeProtocol> protocols = List.of(next.compiled.protocol());
         searchedRisks = contracts.current.findRisks(protocols);
+        Release previous = settled;
+        boolean isExclusive = contracts
+                .current
+                .findExclusiveRisk(protocols, Set.of("" + previous.index))
+                .isPresent();
+        boolean stopsAll = isExclusive || (finishes && random.nextInt(4) == 0);
         StoredDataCheck check = new StoredDataCheck(() -> store, protocols);
         Optional<String> refusal = check.findLoss(searchedRisks)
-                .or(() -> check.findLostSnapshot(contracts.current, type -> storage == Storage.TRIMMED_EVENTS));
+                .or(() -> check.findLostSnapshot(
+                        contracts.current, type -> storage == Storage.TRIMMED_EVENTS, !stopsAll));
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             count("refused release");
             return false;
         }
         count(change);
-        Release previous = settled;
-        boolean isExclusive = contracts.current.findExclusiveRisk(protocols, Set.of("" + previous.index)).isPresent();
         newestServed = Math.max(newestServed, next.index);
         givenUp.addAll(next.compiled.edition().removed());
-        for (int move = isExclusive ? 0 : random.nextInt(1, 3); move > 0; move--) {
+        for (int move = stopsAll ? 0 : random.nextInt(1, 3); move > 0; move--) {
             run(next, previous);
             work();
             run(previous, next);
             work();
         }
-        run(finishes || isExclusive ? next : previous, null);
+        run(finishes || stopsAll ? next : previous, null);
         if (running == next) {
             count(next.index < previous.index ? "late rollback" : "rollout");
             settled = next;
@@ -156,9 +165,12 @@ final class DrawnHistory implements AutoCloseable {
         Object object = caller.values().toObject(root, DrawnValue.draw(root, random));
         Object value = caller.values().fromObject(root, object);
         trace.append("\n    write " + key + (caller == running.compiled ? " " : " from the other release ") + object);
-        Object request = storage == Storage.WORKFLOW ? caller.newRequest("start", object) : caller.newRequest("Add", key, object);
+        Object request = storage == Storage.WORKFLOW
+                ? caller.newRequest("start", object)
+                : caller.newRequest("Add", key, object);
         try {
-            request = running.compiled.protocol().decodeRequest(caller.protocol().encodeSentRequest(request));
+            request =
+                    running.compiled.protocol().decodeRequest(caller.protocol().encodeSentRequest(request));
         } catch (ReleaseMismatchException | UnserializableMessage refused) {
             count("refused request");
             return;
@@ -167,7 +179,9 @@ final class DrawnHistory implements AutoCloseable {
             count("refused write");
             return;
         }
-        Object received = DrawnValue.componentOf(storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request, storage == Storage.WORKFLOW ? 0 : 1);
+        Object received = DrawnValue.componentOf(
+                storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request,
+                storage == Storage.WORKFLOW ? 0 : 1);
         acknowledged.put(key, valueOf(received));
         requireSame(value, acknowledged.get(key), Reader.HANDLER, key + " in the handler");
     }
@@ -185,11 +199,14 @@ final class DrawnHistory implements AutoCloseable {
         if (storage == Storage.WORKFLOW) {
             ask(key, running.compiled.newRequest("Touch")); // It stores the plan again.
         } else {
-            Map<?, ?> all = (Map<?, ?>) ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
+            Map<?, ?> all = (Map<?, ?>)
+                    ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
             require(all != null, "the entity does not start");
             requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STATE, key + " in the entity");
         }
-        Object state = new CommittedStates(context()).read(idOf(key), new ViewSource(), null, version -> {}).state();
+        Object state = new CommittedStates(context())
+                .read(idOf(key), new ViewSource(), null, version -> {})
+                .state();
         Object row = state instanceof CommittedStates.StartedWorkflow workflow
                 ? DrawnValue.componentOf(workflow.plan(), 0)
                 : ((Map<?, ?>) DrawnValue.componentOf(state, 0)).get(key);
@@ -212,7 +229,11 @@ final class DrawnHistory implements AutoCloseable {
                         return false;
                     }
                     String key = (String) DrawnValue.componentOf(event, 0);
-                    requireSame(acknowledged.get(key), valueOf(DrawnValue.componentOf(event, 1)), Reader.CONSUMER, key + " in the consumer");
+                    requireSame(
+                            acknowledged.get(key),
+                            valueOf(DrawnValue.componentOf(event, 1)),
+                            Reader.CONSUMER,
+                            key + " in the consumer");
                 }
                 consumerOffsets.put(id, entry.sequenceNr());
             }
@@ -232,7 +253,9 @@ final class DrawnHistory implements AutoCloseable {
             if (before.recordId() == 0 && before.byKey().size() != after.byKey().size()) {
                 // A handler that declares a set has asked for the distinct elements.
                 require(
-                        reader == Reader.HANDLER && new HashSet<>(before.byKey().values()).size() == after.byKey().size(),
+                        reader == Reader.HANDLER
+                                && new HashSet<>(before.byKey().values()).size()
+                                        == after.byKey().size(),
                         where + " has " + read + " instead of " + written);
                 return;
             }
@@ -242,7 +265,10 @@ final class DrawnHistory implements AutoCloseable {
             for (String key : keys) {
                 Object part = before.byKey().get(key);
                 if (!before.byKey().containsKey(key)) {
-                    require(after.byKey().get(key) == null || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()), where + " has gained " + read);
+                    require(
+                            after.byKey().get(key) == null
+                                    || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()),
+                            where + " has gained " + read);
                 } else if (after.byKey().containsKey(key)) {
                     requireSame(part, after.byKey().get(key), reader, where + "." + key);
                 } else {
@@ -251,7 +277,9 @@ final class DrawnHistory implements AutoCloseable {
             }
         } else {
             require(
-                    written instanceof Leaf before && read instanceof Leaf after ? before.text().equals(after.text()) : written == read,
+                    written instanceof Leaf before && read instanceof Leaf after
+                            ? before.text().equals(after.text())
+                            : written == read,
                     where + " is " + read + " instead of " + written);
         }
     }
@@ -259,14 +287,19 @@ final class DrawnHistory implements AutoCloseable {
     private static boolean isNoValue(Object part) {
         return part == null
                 || (part instanceof Leaf leaf && leaf.isPrimitive() && leaf.isZero())
-                || (part instanceof Parts parts && parts.recordId() == 0 && parts.byKey().isEmpty() && !parts.isOptional());
+                || (part instanceof Parts parts
+                        && parts.recordId() == 0
+                        && parts.byKey().isEmpty()
+                        && !parts.isOptional());
     }
 
     /** Returns empty if the request fails. A reply of null becomes an empty text. */
     @SuppressWarnings({"unchecked", "rawtypes"})
     private Optional<Object> ask(String id, Object request) {
-        EntityRef entity = cluster.testNode().entity((Class) running.compiled.type().type(), id);
-        CompletableFuture<Object> reply = entity.ask((Request) request, Duration.ofMillis(50)).toCompletableFuture();
+        EntityRef entity =
+                cluster.testNode().entity((Class) running.compiled.type().type(), id);
+        CompletableFuture<Object> reply =
+                entity.ask((Request) request, Duration.ofMillis(50)).toCompletableFuture();
         cluster.scheduler().advance(Duration.ZERO);
         if (!reply.isDone()) {
             cluster.scheduler().advance(Duration.ofSeconds(1));
@@ -300,7 +333,8 @@ final class DrawnHistory implements AutoCloseable {
     private final class ViewSource implements CommittedStates.Source {
         @Override
         public CommittedStates.Revision readState(String persistenceId) {
-            return new CommittedStates.Revision(1, store.readState(persistenceId).orElse(null));
+            return new CommittedStates.Revision(
+                    1, store.readState(persistenceId).orElse(null));
         }
 
         @Override
@@ -340,7 +374,8 @@ final class DrawnHistory implements AutoCloseable {
         public void onNodeStarted(SimulatedNode node) {
             context = node.typeContextOf(compiled.type().type());
             List<TypeProtocol> protocols = List.of(context.protocol());
-            manager = new ReleaseManager("" + index, () -> protocols, name -> context.rollout(), contracts, Runnable::run);
+            manager = new ReleaseManager(
+                    "" + index, () -> protocols, name -> context.rollout(), contracts, Runnable::run);
             // Only the release that is being deployed searches the store. The other has been running all along.
             manager.joinContract(equals(settled) ? contracts.current.findRisks(protocols) : searchedRisks)
                     .toCompletableFuture()

@@ -1,9 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.Request;
-import java.util.SplittableRandom;
-import java.util.HashSet;
-import java.util.Set;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
@@ -11,25 +9,20 @@ import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.io.IOException;
-import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.UUID;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Draws the record types of an application, and then the changes of its next releases, and compiles them. */
 public final class DrawnLineage {
@@ -139,8 +132,12 @@ public final class DrawnLineage {
         Object newRequest(String name, Object... components) {
             try {
                 return name.equals("start")
-                        ? holder.getDeclaredMethod(name, components[0].getClass()).invoke(null, components)
-                        : values.loader().loadClass(holder.getName() + "$" + name).getConstructors()[0].newInstance(components);
+                        ? holder.getDeclaredMethod(name, components[0].getClass())
+                                .invoke(null, components)
+                        : values.loader()
+                                .loadClass(holder.getName() + "$" + name)
+                                .getConstructors()[0]
+                                .newInstance(components);
             } catch (ReflectiveOperationException failure) {
                 throw new IllegalStateException(failure);
             }
@@ -178,7 +175,9 @@ public final class DrawnLineage {
                 Kind.RECORD,
                 ++lastId,
                 recordName,
-                Stream.generate(() -> drawField(depth)).limit(random.nextInt(1, 4)).toList(),
+                Stream.generate(() -> drawField(depth))
+                        .limit(random.nextInt(1, 4))
+                        .toList(),
                 List.of());
     }
 
@@ -193,23 +192,33 @@ public final class DrawnLineage {
             case SCALAR -> DrawnType.scalar(pick(DrawnType.SCALARS));
             case RECORD -> drawRecord(pick(RECORD_NAMES), depth - 1);
             case ARRAY -> drawRecord(pick(RECORD_NAMES), depth - 1).in(kind, "");
-            case ENUM, SEALED -> new DrawnType(
-                    kind, ++lastId, kind == Kind.ENUM ? "Color" : "Shape", List.of(drawChoice(kind), drawChoice(kind)), List.of());
+            case ENUM, SEALED ->
+                new DrawnType(
+                        kind,
+                        ++lastId,
+                        kind == Kind.ENUM ? "Color" : "Shape",
+                        List.of(drawChoice(kind), drawChoice(kind)),
+                        List.of());
             default -> {
-                DrawnType content = random.nextBoolean() ? drawType(depth - 1) : drawRecord(pick(RECORD_NAMES), depth - 1);
-                yield content.isOptional() ? content : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long")) : "");
+                DrawnType content =
+                        random.nextBoolean() ? drawType(depth - 1) : drawRecord(pick(RECORD_NAMES), depth - 1);
+                yield content.isOptional()
+                        ? content
+                        : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long")) : "");
             }
         };
     }
 
     private Field drawChoice(Kind kind) {
         int id = ++lastId;
-        return new Field(id, "C" + id, "C" + id, kind == Kind.ENUM ? DrawnType.scalar("") : drawRecord("Member" + id, 0));
+        return new Field(
+                id, "C" + id, "C" + id, kind == Kind.ENUM ? DrawnType.scalar("") : drawRecord("Member" + id, 0));
     }
 
     /** Returns null if the change does not apply. Taking back an addition would be a rollback, and so is not drawn. */
     private Edition drawChange(Edition last, int firstNewId) {
-        DrawnType target = pick(last.root().parts().filter(part -> part.id() != 0).toList());
+        DrawnType target =
+                pick(last.root().parts().filter(part -> part.id() != 0).toList());
         List<Field> fields = new ArrayList<>(target.fields());
         Field field = fields.isEmpty() ? null : pick(fields);
         boolean isOriginal = field != null && field.id() <= firstNewId;
@@ -219,8 +228,18 @@ public final class DrawnLineage {
             return last.with(isAddition ? "add a choice" : "remove a choice", target.withFields(fields), Stream.of());
         }
         String change = pick(List.of(
-                "add", "add", "add", "remove", "replace", "rename", "rename without @Wire", "upcast", "retype", "retype",
-                "change the state", "raise applyVersion"));
+                "add",
+                "add",
+                "add",
+                "remove",
+                "replace",
+                "rename",
+                "rename without @Wire",
+                "upcast",
+                "retype",
+                "retype",
+                "change the state",
+                "raise applyVersion"));
         boolean isEventSourced = storage == Storage.EVENTS || storage == Storage.TRIMMED_EVENTS;
         if (change.equals("add")) {
             fields.add(drawField(1));
@@ -302,12 +321,15 @@ public final class DrawnLineage {
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-nowarn"));
         for (DrawnLineage lineage : lineages) {
             for (int index = 0; index < RELEASES; index++) {
-                String source = "import dev.muster.sharding.*; import java.math.*; import java.time.*; import java.util.*;"
-                        + " import " + DrawnLineage.class.getName() + ";\n" + lineage.source(index);
-                arguments.add(Files.writeString(folder.resolve(lineage.name + index + ".java"), source).toString());
+                String source =
+                        "import dev.muster.sharding.*; import java.math.*; import java.time.*; import java.util.*;"
+                                + " import " + DrawnLineage.class.getName() + ";\n" + lineage.source(index);
+                arguments.add(Files.writeString(folder.resolve(lineage.name + index + ".java"), source)
+                        .toString());
             }
         }
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new))).isZero();
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .isZero();
         return new URLClassLoader(new URL[] {folder.toUri().toURL()}, DrawnLineage.class.getClassLoader());
     }
 
@@ -318,7 +340,8 @@ public final class DrawnLineage {
             DrawnValue values = new DrawnValue(loader, holder.getName() + "$T");
             if (edition.legacy() != null) {
                 DrawnValue legacy = new DrawnValue(loader, holder.getName() + "$L");
-                UnaryOperator<Object> upcast = old -> values.toObject(edition.root(), legacy.fromObject(edition.legacy(), old));
+                UnaryOperator<Object> upcast =
+                        old -> values.toObject(edition.root(), legacy.fromObject(edition.legacy(), old));
                 holder.getField("upcast").set(null, upcast);
             }
             EntityType<?> type = entityTypeOf(loader.loadClass(holder.getName() + "$Store"));

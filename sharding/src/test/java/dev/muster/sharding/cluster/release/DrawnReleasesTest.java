@@ -1,5 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.muster.sharding.cluster.release.DrawnLineage.Compiled;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +13,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Ten successive seeds share the types and changes of one {@link DrawnLineage}, because compiling takes longer than
@@ -39,22 +40,40 @@ class DrawnReleasesTest {
 
         assertThat(counts)
                 .containsKeys(
-                        "add", "remove", "replace", "rename", "rename without @Wire", "retype", "upcast", "add a choice",
-                        "remove a choice", "change the state", "raise applyVersion", "late rollback", "refused release",
-                        "refused request", "refused write", "waiting consumer");
+                        "add",
+                        "remove",
+                        "replace",
+                        "rename",
+                        "rename without @Wire",
+                        "retype",
+                        "upcast",
+                        "add a choice",
+                        "remove a choice",
+                        "change the state",
+                        "raise applyVersion",
+                        "late rollback",
+                        "refused release",
+                        "refused request",
+                        "refused write",
+                        "waiting consumer");
         assertThat(counts.get("rollout")).isGreaterThan(counts.get("refused release"));
     }
 
     private void play(int firstSeed, int seeds) throws Exception {
         int lastLineage = (firstSeed + seeds - 1) / SEEDS_PER_LINEAGE;
         for (int first = firstSeed / SEEDS_PER_LINEAGE; first <= lastLineage; first += LINEAGES_PER_COMPILATION) {
-            List<DrawnLineage> lineages = IntStream.rangeClosed(first, Math.min(lastLineage, first + LINEAGES_PER_COMPILATION - 1))
+            List<DrawnLineage> lineages = IntStream.rangeClosed(
+                            first, Math.min(lastLineage, first + LINEAGES_PER_COMPILATION - 1))
                     .mapToObj(DrawnLineage::new)
                     .toList();
             ClassLoader loader = DrawnLineage.compileInto(folder, lineages);
             for (int index = 0; index < lineages.size(); index++) {
                 int from = (first + index) * SEEDS_PER_LINEAGE;
-                play(lineages.get(index), loader, Math.max(firstSeed, from), Math.min(firstSeed + seeds, from + SEEDS_PER_LINEAGE));
+                play(
+                        lineages.get(index),
+                        loader,
+                        Math.max(firstSeed, from),
+                        Math.min(firstSeed + seeds, from + SEEDS_PER_LINEAGE));
             }
         }
         assertThat(faults).isEmpty();
@@ -69,7 +88,8 @@ class DrawnReleasesTest {
             } catch (AssertionError | RuntimeException fault) {
                 faults.add("\nseed " + seed + ": " + fault + "\n"
                         + lineage.editions.stream()
-                                .map(edition -> edition.change() + ":\n" + edition.root().declareAll("T"))
+                                .map(edition -> edition.change() + ":\n"
+                                        + edition.root().declareAll("T"))
                                 .collect(Collectors.joining()));
                 return;
             }

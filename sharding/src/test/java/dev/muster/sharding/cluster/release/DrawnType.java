@@ -1,16 +1,8 @@
 package dev.muster.sharding.cluster.release;
 
 import java.util.HashMap;
-import java.util.Optional;
-import java.util.Set;
-import java.math.BigDecimal;
-import java.math.BigInteger;
-import java.time.Instant;
-import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,8 +15,23 @@ import java.util.stream.Stream;
  */
 record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String> dropped) {
     static final List<String> SCALARS = List.of(
-            "int", "long", "double", "boolean", "Integer", "Long", "Double", "Boolean", "String", "String", "BigDecimal",
-            "BigInteger", "UUID", "Instant", "LocalDate", "OptionalLong", "byte[]");
+            "int",
+            "long",
+            "double",
+            "boolean",
+            "Integer",
+            "Long",
+            "Double",
+            "Boolean",
+            "String",
+            "String",
+            "BigDecimal",
+            "BigInteger",
+            "UUID",
+            "Instant",
+            "LocalDate",
+            "OptionalLong",
+            "byte[]");
 
     enum Kind {
         SCALAR,
@@ -77,14 +84,17 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
 
     /** Returns this type and all types in it. */
     Stream<DrawnType> parts() {
-        return Stream.concat(Stream.of(this), fields.stream().flatMap(field -> field.type().parts()));
+        return Stream.concat(
+                Stream.of(this), fields.stream().flatMap(field -> field.type().parts()));
     }
 
     /** Returns a copy in which the declared type with the id of {@code changed} is that type. */
     DrawnType replace(DrawnType changed) {
         return id == changed.id
                 ? changed
-                : withFields(fields.stream().map(field -> field.withType(field.type().replace(changed))).toList());
+                : withFields(fields.stream()
+                        .map(field -> field.withType(field.type().replace(changed)))
+                        .toList());
     }
 
     /** Each declared type has a class of its own around it, so that several can have one name. */
@@ -105,10 +115,12 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
     String declareAll(String prefix) {
         Map<Integer, String> parents = new HashMap<>();
         parts().filter(part -> part.kind == Kind.SEALED)
-                .forEach(sealed -> sealed.fields.forEach(member -> parents.put(member.type().id, sealed.toJava(prefix))));
+                .forEach(parent ->
+                        parent.fields.forEach(member -> parents.put(member.type().id, parent.toJava(prefix))));
         return parts().filter(part -> part.id != 0)
                 .distinct()
-                .map(part -> "interface " + prefix + part.id + " { " + part.declare(prefix, parents.get(part.id)) + " }\n")
+                .map(part ->
+                        "interface " + prefix + part.id + " { " + part.declare(prefix, parents.get(part.id)) + " }\n")
                 .collect(Collectors.joining());
     }
 
@@ -117,13 +129,15 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
                 .map(field -> kind == Kind.ENUM
                         ? field.name()
                         : (field.wireName().equals(field.name()) ? "" : "@Wire(\"" + field.wireName() + "\") ")
-                                + field.type().toJava(prefix) + (kind == Kind.RECORD ? " " + field.name() : ""))
+                                + field.type().toJava(prefix)
+                                + (kind == Kind.RECORD ? " " + field.name() : ""))
                 .collect(Collectors.joining(", "));
         String drop = dropped.isEmpty() ? "" : "@Wire(dropped = {\"" + String.join("\", \"", dropped) + "\"}) ";
         return switch (kind) {
             case ENUM -> "enum " + name + " { " + body + " }";
             case SEALED -> "sealed interface " + name + " permits " + body + " {}";
-            default -> drop + "record " + name + "(" + body + ")" + (parent == null ? "" : " implements " + parent) + " {}";
+            default ->
+                drop + "record " + name + "(" + body + ")" + (parent == null ? "" : " implements " + parent) + " {}";
         };
     }
 }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.release;
 
-import java.util.Optional;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
 import java.lang.reflect.Array;
@@ -15,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -56,19 +56,26 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 return new Leaf(samples.get(random.nextInt(samples.size())), type.isPrimitive());
             }
             case ENUM -> {
-                return new Leaf(type.fields().get(random.nextInt(type.fields().size())).name(), false);
+                return new Leaf(
+                        type.fields().get(random.nextInt(type.fields().size())).name(), false);
             }
             case OPTIONAL -> {
                 return draw(type.content(), random);
             }
             case SEALED -> {
-                return draw(type.fields().get(random.nextInt(type.fields().size())).type(), random);
+                return draw(
+                        type.fields().get(random.nextInt(type.fields().size())).type(), random);
             }
-            case RECORD -> type.fields().forEach(field -> parts.put(
-                    "" + field.id(),
-                    field.type().isPrimitive() || random.nextInt(4) > 0 ? draw(field.type(), random) : null));
-            default -> IntStream.range(0, type.kind() == Kind.BOX ? 1 : random.nextInt(3))
-                    .forEach(index -> parts.put("" + index, draw(type.content(), random)));
+            case RECORD ->
+                type.fields()
+                        .forEach(field -> parts.put(
+                                "" + field.id(),
+                                field.type().isPrimitive() || random.nextInt(4) > 0
+                                        ? draw(field.type(), random)
+                                        : null));
+            default ->
+                IntStream.range(0, type.kind() == Kind.BOX ? 1 : random.nextInt(3))
+                        .forEach(index -> parts.put("" + index, draw(type.content(), random)));
         }
         return new Parts(type.id(), parts, false);
     }
@@ -82,10 +89,11 @@ record DrawnValue(ClassLoader loader, String prefix) {
         return switch (type.kind()) {
             case SCALAR -> toScalar(type, ((Leaf) value).text());
             case OPTIONAL -> Optional.of(toObject(type.content(), value));
-            case ENUM -> Arrays.stream(classOf(type).getEnumConstants())
-                    .filter(constant -> constant.toString().equals(((Leaf) value).text()))
-                    .findAny()
-                    .orElseThrow();
+            case ENUM ->
+                Arrays.stream(classOf(type).getEnumConstants())
+                        .filter(constant -> constant.toString().equals(((Leaf) value).text()))
+                        .findAny()
+                        .orElseThrow();
             case SEALED -> toObject(memberOf(type, member -> member.id() == ((Parts) value).recordId()), value);
             case RECORD -> construct(type, (Parts) value);
             default -> toContainer(type, (Parts) value);
@@ -111,9 +119,11 @@ record DrawnValue(ClassLoader loader, String prefix) {
 
     private Object construct(DrawnType type, Parts parts) {
         try {
-            return classOf(type).getConstructors()[0].newInstance(type.fields().stream()
-                    .map(field -> toObject(field.type(), parts.byKey().get("" + field.id())))
-                    .toArray());
+            return classOf(type)
+                    .getConstructors()[0]
+                    .newInstance(type.fields().stream()
+                            .map(field -> toObject(field.type(), parts.byKey().get("" + field.id())))
+                            .toArray());
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException(failure);
         }
@@ -121,8 +131,9 @@ record DrawnValue(ClassLoader loader, String prefix) {
 
     private Object toContainer(DrawnType type, Parts parts) {
         Map<Object, Object> byKey = new LinkedHashMap<>();
-        parts.byKey().forEach((key, part) ->
-                byKey.put(type.name().equals("Long") ? Long.valueOf(key) : key, toObject(type.content(), part)));
+        parts.byKey()
+                .forEach((key, part) -> byKey.put(
+                        type.name().equals("Long") ? Long.valueOf(key) : key, toObject(type.content(), part)));
         return switch (type.kind()) {
             case MAP -> byKey;
             case SET -> new LinkedHashSet<>(byKey.values());
@@ -148,12 +159,16 @@ record DrawnValue(ClassLoader loader, String prefix) {
             case SEALED -> {
                 return fromObject(memberOf(type, member -> classOf(member).isInstance(object)), object);
             }
-            case RECORD -> type.fields().forEach(field ->
-                    parts.put("" + field.id(), fromObject(field.type(), componentOf(object, parts.size()))));
-            case MAP -> ((Map<?, ?>) object).forEach((key, part) -> parts.put("" + key, fromObject(type.content(), part)));
+            case RECORD ->
+                type.fields()
+                        .forEach(field -> parts.put(
+                                "" + field.id(), fromObject(field.type(), componentOf(object, parts.size()))));
+            case MAP ->
+                ((Map<?, ?>) object).forEach((key, part) -> parts.put("" + key, fromObject(type.content(), part)));
             case BOX -> parts.put("0", fromObject(type.content(), componentOf(object, 0)));
-            default -> (object instanceof Object[] array ? Arrays.asList(array) : (Collection<?>) object)
-                    .forEach(part -> parts.put("" + parts.size(), fromObject(type.content(), part)));
+            default ->
+                (object instanceof Object[] array ? Arrays.asList(array) : (Collection<?>) object)
+                        .forEach(part -> parts.put("" + parts.size(), fromObject(type.content(), part)));
         }
         return new Parts(type.id(), parts, false);
     }
@@ -163,7 +178,9 @@ record DrawnValue(ClassLoader loader, String prefix) {
             return "" + (bytes.length - 1);
         }
         String text = scalar instanceof OptionalLong number ? "" + number.getAsLong() : scalar.toString();
-        return text.matches("-?[\\d.]+(E\\d+)?") ? new BigDecimal(text).stripTrailingZeros().toPlainString() : text;
+        return text.matches("-?[\\d.]+(E\\d+)?")
+                ? new BigDecimal(text).stripTrailingZeros().toPlainString()
+                : text;
     }
 
     static Object componentOf(Object record, int index) {
@@ -175,7 +192,11 @@ record DrawnValue(ClassLoader loader, String prefix) {
     }
 
     private static DrawnType memberOf(DrawnType sealed, Predicate<DrawnType> condition) {
-        return sealed.fields().stream().map(Field::type).filter(condition).findAny().orElseThrow();
+        return sealed.fields().stream()
+                .map(Field::type)
+                .filter(condition)
+                .findAny()
+                .orElseThrow();
     }
 
     private Class<?> classOf(DrawnType declared) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.*;
-import dev.muster.sharding.bridge.startup.StoreView;
 import dev.muster.sharding.bridge.startup.StoredDataCheck;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Change;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Edition;
@@ -18,18 +17,12 @@ import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
-import dev.muster.sharding.testkit.simulation.StoredData;
 import dev.muster.sharding.testkit.simulation.StoredEntity;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import org.apache.pekko.persistence.PersistentRepr;
-import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Plays rollouts, canaries and rollbacks of a {@link ReleaseLineage} on one store, with the production code for
@@ -113,7 +106,8 @@ final class ReleaseHistory implements AutoCloseable {
         trace.append("\ndeploy ").append(next.edition().name()).append(finishes ? "" : " as a canary");
         List<TypeProtocol> protocols = next.protocols();
         List<DataRisk> risks = contracts.current.findRisks(protocols);
-        Optional<String> refusal = new StoredDataCheck(() -> new SimulatedStoreView(cluster), protocols).findLoss(risks);
+        Optional<String> refusal =
+                new StoredDataCheck(() -> new SimulatedStoreView(cluster), protocols).findLoss(risks);
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             require(

@@ -160,7 +160,8 @@ class WireBoundsTest {
     }
 
     private static Content replied(Content content) {
-        Object reply = PROTOCOL.decodeReply(Put.class, PROTOCOL.encodeReply(Put.class, content)).valueEvenIfPartial();
+        Object reply = PROTOCOL.decodeReply(Put.class, PROTOCOL.encodeReply(Put.class, content))
+                .valueEvenIfPartial();
         if (!(reply instanceof Content known)) {
             throw new AssertionError("replied " + reply);
         }
@@ -169,12 +170,15 @@ class WireBoundsTest {
 
     private static Content storedAsEvent(Content content) {
         StoredEvent stored = new StoredEvent("Vault", PROTOCOL.encodeEvent(new Stored(content)));
-        return ((Stored) PROTOCOL.decodeEvent(((StoredEvent) throughTheStore(stored)).event()).valueEvenIfPartial()).content();
+        return ((Stored) PROTOCOL.decodeEvent(((StoredEvent) throughTheStore(stored)).event())
+                        .valueEvenIfPartial())
+                .content();
     }
 
     private static Content storedAsState(Content content) {
         StoredState stored = new StoredState(PROTOCOL.encodeState(content));
-        return (Content) PROTOCOL.decodeState(((StoredState) throughTheStore(stored)).state()).valueEvenIfPartial();
+        return (Content) PROTOCOL.decodeState(((StoredState) throughTheStore(stored)).state())
+                .valueEvenIfPartial();
     }
 
     private static Object throughTheStore(Envelope envelope) {

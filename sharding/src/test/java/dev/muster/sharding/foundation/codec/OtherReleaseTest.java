@@ -23,8 +23,7 @@ class OtherReleaseTest {
     private static final TypeProtocol OLD = new TypeProtocol(Old.class, Set.of(Old.Draw.class), new UpcastRegistry());
     private static final TypeProtocol NEW =
             new TypeProtocol(New.class, Set.of(New.Draw.class, New.Erase.class), new UpcastRegistry());
-    private static final New.Dot PLAIN =
-            new New.Dot(7, false, 0, -0.0, null, null, new byte[0], List.of(), Map.of());
+    private static final New.Dot PLAIN = new New.Dot(7, false, 0, -0.0, null, null, new byte[0], List.of(), Map.of());
 
     @Wire("Canvas")
     static final class Old extends Entity<Old> {

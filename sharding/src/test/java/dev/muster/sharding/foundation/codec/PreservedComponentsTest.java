@@ -71,9 +71,11 @@ class PreservedComponentsTest {
         TypeProtocol renamed = TestProtocols.of(EntityType.of(Renamed.class, Renamed::new));
         List<Item> items = List.of(new Item("tea"));
 
-        assertThat(renamed.decodeState(FIRST.encodeState(new First.Content(BigDecimal.ONE, items))).valueEvenIfPartial())
+        assertThat(renamed.decodeState(FIRST.encodeState(new First.Content(BigDecimal.ONE, items)))
+                        .valueEvenIfPartial())
                 .isEqualTo(new Renamed.Content(items, BigDecimal.ONE));
-        assertThat(FIRST.decodeState(renamed.encodeState(new Renamed.Content(items, BigDecimal.TEN))).valueEvenIfPartial())
+        assertThat(FIRST.decodeState(renamed.encodeState(new Renamed.Content(items, BigDecimal.TEN)))
+                        .valueEvenIfPartial())
                 .isEqualTo(new First.Content(BigDecimal.TEN, items));
     }
 
@@ -211,7 +213,8 @@ class PreservedComponentsTest {
                 .componentHistory(first.schema(), List.of(first)));
         EncodedValue encoded = first.encodeState(next);
         return (SecondLot.State) second.decodeState(Objects.requireNonNullElse(
-                guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded)).valueEvenIfPartial();
+                        guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded))
+                .valueEvenIfPartial();
     }
 
     private static CountedItem counted(String name, int count) {

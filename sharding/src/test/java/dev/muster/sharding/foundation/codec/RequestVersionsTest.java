@@ -1,7 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -14,11 +12,12 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
-import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests and replies that one release stores and another one reads. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name

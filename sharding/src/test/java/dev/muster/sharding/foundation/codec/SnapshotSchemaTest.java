@@ -10,6 +10,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.codec.SnapshotSchema.ComponentMatch;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
 import java.io.IOException;
 import java.util.List;
@@ -60,8 +61,7 @@ class SnapshotSchemaTest {
             })
     void components_are_compared_at_every_nesting_level(String name, String value, ComponentMatch found)
             throws IOException {
-        assertThat(ComponentMatch.compare(WireCodec.typeFactory().constructType(Cart.Content.class), cbor(value)))
-                .isEqualTo(found);
+        assertThat(FORM.matchOf(new EncodedValue("Cart@2", cbor(value)))).isEqualTo(found);
     }
 
     @ParameterizedTest(name = "{0} {1} {2}")

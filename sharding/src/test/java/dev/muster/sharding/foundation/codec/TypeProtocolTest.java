@@ -64,7 +64,8 @@ class TypeProtocolTest {
     @Test
     void every_kind_of_value_round_trips() {
         assertThat(protocol.decodeRequest(protocol.encodeRequest(FULL))).isEqualTo(FULL);
-        assertThat(protocol.decodeReply(Full.class, protocol.encodeReply(Full.class, FULL.trees())).valueEvenIfPartial())
+        assertThat(protocol.decodeReply(Full.class, protocol.encodeReply(Full.class, FULL.trees()))
+                        .valueEvenIfPartial())
                 .isEqualTo(FULL.trees());
     }
 

@@ -113,7 +113,8 @@ class VersionedCodecTest {
     @Test
     void an_event_of_a_later_version_is_rejected() {
         assertThatExceptionOfType(UnserializableMessage.class)
-                .isThrownBy(() -> PURSE.decodeEvent(new EncodedValue("Added@4", new Cbor(new byte[] {(byte) 0xa0}))).valueEvenIfPartial())
+                .isThrownBy(() -> PURSE.decodeEvent(new EncodedValue("Added@4", new Cbor(new byte[] {(byte) 0xa0})))
+                        .valueEvenIfPartial())
                 .withMessage("Purse has no event [Added@4]");
     }
 

@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.subscription;
 
-import dev.muster.sharding.foundation.codec.RolloutGuard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Feed;
@@ -10,6 +9,7 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
