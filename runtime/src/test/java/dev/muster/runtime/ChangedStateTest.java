@@ -1,9 +1,12 @@
 package dev.muster.runtime;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.util.List;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
@@ -36,20 +39,42 @@ class ChangedStateTest {
     }
 
     @Test
-    @Tag("slow")
     void an_entity_with_deleted_events_requires_upcastState_and_recovers_with_it() throws Exception {
         fill(PATIENT.withKeptEvents(3));
 
-        try (Node node = start(Purse.class, Purse::new)) {
-            assertThatExceptionOfType(EntityFailed.class)
-                    .isThrownBy(() -> node.entity(Purse.class, "mine").await(new Purse.Get()))
-                    .withMessageContaining("Purse [mine] could not start: events from number 1 on are deleted")
-                    .withMessageContaining("upcastState(...)");
-        }
+        assertThatExceptionOfType(StartFailure.class)
+                .isThrownBy(() -> start(Purse.class, Purse::new))
+                .withMessageContaining("component deposits of Content in the state is not stored")
+                .withMessageContaining("Purse [mine], whose older events are deleted")
+                .withMessageContaining("upcastState(...)");
         try (Node node = start(CuredPurse.class, CuredPurse::new)) {
             assertThat(node.entity(CuredPurse.class, "mine").await(new CuredPurse.Get()))
                     .isEqualTo(new CuredPurse.Content(25, 5));
         }
+    }
+
+    @Test
+    void the_release_test_takes_a_snapshot_for_data_only_if_events_are_deleted() {
+        Path kept = data.resolve("kept.txt");
+        Path deleted = data.resolve("deleted.txt");
+        EntitySettings trimming = PATIENT.withKeptEvents(3);
+        protocolOf(FirstPurse.class, FirstPurse::new, PATIENT).requireRollout(kept);
+        protocolOf(FirstPurse.class, FirstPurse::new, trimming).requireRollout(deleted);
+
+        protocolOf(Purse.class, Purse::new, PATIENT).requireRollout(kept);
+        protocolOf(CuredPurse.class, CuredPurse::new, PATIENT).requireRollback(kept);
+        protocolOf(CuredPurse.class, CuredPurse::new, trimming).requireRollout(deleted);
+        for (EntitySettings settings : List.of(trimming, PATIENT)) { // Removing the setting restores no event.
+            assertThatThrownBy(() -> protocolOf(Purse.class, Purse::new, settings).requireRollout(deleted))
+                    .hasMessageContaining("it deletes old events, and component deposits");
+        }
+        assertThatThrownBy(() -> protocolOf(CuredPurse.class, CuredPurse::new, trimming).requireRollback(deleted))
+                .hasMessageContaining("it deletes old events, and the state is stored as");
+    }
+
+    private static <E extends EventSourcedEntity<E, ?, ?>> ProtocolTable protocolOf(
+            Class<E> type, Supplier<E> factory, EntitySettings settings) {
+        return ProtocolTable.of(List.of(new EntityType<>(type, factory, settings)));
     }
 
     private void fill(EntitySettings settings) throws Exception {

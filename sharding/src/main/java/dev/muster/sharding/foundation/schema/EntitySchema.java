@@ -420,6 +420,34 @@ public final class EntitySchema {
         return storedTypes == null ? this : storedTypes;
     }
 
+    /**
+     * Leaves out each of a writer's types of which this schema also has a narrower variant. The lines do not show which
+     * of the two is stored, so a value must fit the narrower one.
+     */
+    EntitySchema withoutNamesakesOfNarrowedTypes(EntitySchema writer) {
+        List<String> added = lines.stream().filter(line -> !writer.lines.contains(line)).toList();
+        List<String> kept = lines.stream()
+                .filter(line -> added.contains(line) || added.stream().noneMatch(other -> mayNarrow(other, line)))
+                .toList();
+        return kept.size() == lines.size() ? this : parse(kept).getOrDefault(typeName, this);
+    }
+
+    private static boolean mayNarrow(String line, String original) {
+        if (!subjectOf(line).equals(subjectOf(original))) {
+            return false;
+        }
+        List<String> words = wordsIgnoringWidth(line);
+        List<String> originalWords = wordsIgnoringWidth(original);
+        return subjectOf(line).startsWith("record") ? originalWords.equals(words) : originalWords.containsAll(words);
+    }
+
+    private static List<String> wordsIgnoringWidth(String line) {
+        return Stream.of(line.split("[^\\p{javaJavaIdentifierPart}]+"))
+                .map(ScalarTypes::unbox)
+                .map(word -> ScalarTypes.isNumber(word) ? "" : word.replaceFirst("^(Sorted)?Set$", "List"))
+                .toList();
+    }
+
     boolean isAmbiguous(String name) {
         return ambiguousNames.contains(name);
     }

@@ -18,8 +18,8 @@ public final class WriteRisks {
 
     public WriteRisks(EntitySchema writer, EntitySchema reader) {
         this.writer = writer;
-        this.reader = reader;
-        this.risks = SchemaComparison.findRisks(writer, reader);
+        this.reader = reader.withoutNamesakesOfNarrowedTypes(writer);
+        this.risks = SchemaComparison.findRisks(writer, this.reader);
     }
 
     /** Returns whether the reader may lose any value that is stored under this name. */

@@ -269,6 +269,9 @@ final class DrawnHistory implements AutoCloseable {
                             after.byKey().get(key) == null
                                     || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()),
                             where + " has gained " + read);
+                } else if (reader == Reader.HANDLER && part instanceof Parts && isNoValue(part)) {
+                    // In a request, a collection without elements is empty, and a renamed one is missing.
+                    require(isNoValue(after.byKey().get(key)), where + " has gained " + read);
                 } else if (after.byKey().containsKey(key)) {
                     requireSame(part, after.byKey().get(key), reader, where + "." + key);
                 } else {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import java.lang.reflect.Method;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
 import java.lang.reflect.Array;
@@ -185,7 +186,9 @@ record DrawnValue(ClassLoader loader, String prefix) {
 
     static Object componentOf(Object record, int index) {
         try {
-            return record.getClass().getRecordComponents()[index].getAccessor().invoke(record);
+            Method accessor = record.getClass().getRecordComponents()[index].getAccessor();
+            accessor.setAccessible(true);
+            return accessor.invoke(record);
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException(failure);
         }
