@@ -84,6 +84,7 @@ public record ReleaseContract(
      * @param releases the application's releases in the order in which they first became the contract's, each as its
      *     checksum and that of this type
      * @param newerComponents the names of the stored components that the contract's release lacks and must keep
+     * @param unstoredLines those of the current lines that describe only a namesake of a stored type, as far as known
      */
     public record TypeContract(
             List<String> currentLines,
@@ -91,7 +92,8 @@ public record ReleaseContract(
             List<List<String>> abortedLines,
             boolean hasOtherRelease,
             SortedSet<String> newerComponents,
-            List<String> releases) {
+            List<String> releases,
+            List<String> unstoredLines) {
         private static final int MAX_RELEASES = 100;
 
         public TypeContract {
@@ -99,11 +101,12 @@ public record ReleaseContract(
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
             releases = List.copyOf(releases);
+ unstoredLines = List.copyOf(unstoredLines);
             newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
         TypeContract(List<String> lines) {
-            this(lines, List.of(), List.of(), false, new TreeSet<>(), List.of());
+            this(lines, List.of(), List.of(), false, new TreeSet<>(), List.of(), List.of());
         }
 
         TypeContract withAborted(List<String> stored) {
@@ -114,21 +117,19 @@ public record ReleaseContract(
             }
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
-            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, unstoredLines);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents, releases);
+            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents, releases, unstoredLines);
         }
 
         /** Notes a release of the application in which the type has its current schema. */
-        TypeContract withRelease(String checksum) {
+        TypeContract withRelease(String checksum, EntitySchema schema) {
             List<String> all =
                     new ArrayList<>(releases.subList(Math.max(0, releases.size() + 1 - MAX_RELEASES), releases.size()));
             all.add(checksum + ":" + checksumOf(currentLines));
-            return indexOf(checksum + ":.*") >= 0
-                    ? this
-                    : new TypeContract(currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, all);
+            return new TypeContract(currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, indexOf(checksum + ":.*") >= 0 ? releases : all, schema.unstoredLines());
         }
 
         /** Forgets the place of a release that reads newer components again, so that it becomes the latest. */
@@ -139,7 +140,7 @@ public record ReleaseContract(
             return stillNewer.containsAll(newerComponents)
                     ? this
                     : new TypeContract(
-                            currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, others);
+                            currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, others, unstoredLines);
         }
 
         /** Returns whether a release of the application has served before the latest one with the current schema. */
@@ -158,14 +159,14 @@ public record ReleaseContract(
         /** Returns the entry that replaces this one once all members have the given protocol lines. */
         TypeContract settleTo(List<String> lines, SortedSet<String> newer) {
             if (currentLines.equals(lines)) {
-                return new TypeContract(currentLines, legacyLines, abortedLines, false, newer, releases);
+                return new TypeContract(currentLines, legacyLines, abortedLines, false, newer, releases, List.of());
             }
             List<String> stored = storedLines(currentLines);
             List<List<String>> all = new ArrayList<>(legacyLines);
             if (!stored.equals(storedLines(lines)) && !all.contains(stored)) {
                 all.add(stored);
             }
-            return new TypeContract(lines, all, abortedLines, false, newer, releases);
+            return new TypeContract(lines, all, abortedLines, false, newer, releases, List.of());
         }
 
         private static List<String> storedLines(List<String> lines) {
@@ -279,8 +280,9 @@ public record ReleaseContract(
             List<EntitySchema> unchecked =
                     schemasIn(joinedReleases.values().stream().filter(lines -> !lines.contains(CHECKED_LINE)), name);
             EntitySchema current = readerSchema(name).orElse(EntitySchema.empty(name));
-            for (EntitySchema writer :
-                    schemasIn(Stream.concat(Stream.of(type.currentLines()), otherWriters.apply(type)), name)) {
+            List<EntitySchema> writers = new ArrayList<>(List.of(current));
+            writers.addAll(schemasIn(otherWriters.apply(type), name));
+            for (EntitySchema writer : writers) {
                 List<DataRisk> found = SchemaComparison.findRisks(writer, protocol.schema());
                 if (found.isEmpty()) {
                     continue;
@@ -385,7 +387,7 @@ public record ReleaseContract(
             next.put(
                     protocol.name(),
                     type.currentLines().equals(lines)
-                            ? type.withRelease(releaseChecksum(protocols))
+                            ? type.withRelease(releaseChecksum(protocols), protocol.schema())
                             : type.withOtherRelease());
             WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
             if (!protocol.steps().isEmpty()) {
@@ -489,7 +491,7 @@ public record ReleaseContract(
                                     : typeContract
                                             .withoutReturned(releaseChecksum(protocols), newer)
                                             .settleTo(lines, newer))
-                            .withRelease(releaseChecksum(protocols)));
+                            .withRelease(releaseChecksum(protocols), protocol.schema()));
         }
         joinedReleases
                 .values()
@@ -513,8 +515,7 @@ public record ReleaseContract(
      */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
-                .flatMap(typeContract -> Optional.ofNullable(
-                        EntitySchema.parse(typeContract.currentLines()).get(typeName)));
+                .map(type -> EntitySchema.of(typeName, type.currentLines(), type.currentLines().stream().filter(line -> !type.unstoredLines().contains(line)).toList(), List.of()));
     }
 
     /**
@@ -527,6 +528,7 @@ public record ReleaseContract(
      *   <li>{@code ?} for a type that a release with a different schema has joined
      *   <li>{@code !} for a type and one of its newer components
      *   <li>{@code ^} for a type and one of its releases
+     *   <li>{@code /} for a current line that describes no stored data
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
@@ -537,6 +539,7 @@ public record ReleaseContract(
         for (Map.Entry<String, TypeContract> type : types.entrySet()) {
             TypeContract typeContract = type.getValue();
             typeContract.currentLines().forEach(line -> text.add("= " + line));
+            typeContract.unstoredLines().forEach(line -> text.add("/ " + line));
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
             typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));
@@ -618,7 +621,7 @@ public record ReleaseContract(
                                 .values()),
                         typesWithOtherRelease.contains(name),
                         newerComponents.getOrDefault(name, new TreeSet<>()),
-                        releases.getOrDefault(name, List.of()))));
+                        releases.getOrDefault(name, List.of()), lines.stream().filter(line -> text.contains("/ " + line)).toList())));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
     }
 

@@ -93,7 +93,7 @@ public final class TypeProtocol {
         states.requireAllVersionsReadable();
         TreeSet<String> comparable = new TreeSet<>(protocolLines);
         comparable.addAll(describer.comparableLines());
-        this.schema = EntitySchema.ofLocalType(
+        this.schema = EntitySchema.of(
                 name, comparable, (isEventSourced ? events : states).describeContents(), describer.declaredChanges());
         this.snapshotSchema = isEventSourced
                 ? new SnapshotSchema(

@@ -72,11 +72,11 @@ public final class EntitySchema {
     }
 
     /**
-     * Returns the schema of this release, with what its classes show beyond the protocol lines.
+     * Returns the schema of a release, with what its classes show beyond the protocol lines.
      *
      * @param storedTypeLines the lines of the types that stored data can contain
      */
-    public static EntitySchema ofLocalType(
+    public static EntitySchema of(
             String typeName,
             Collection<String> lines,
             Collection<String> storedTypeLines,
@@ -415,7 +415,7 @@ public final class EntitySchema {
                                 && (replacement.isMove() || change.components().contains(replacement.lost()))));
     }
 
-    /** Returns a schema with the types that stored data can contain. For another release, these are all its types. */
+    /** Returns a schema with the types that stored data can contain. If that is unknown, these are all its types. */
     EntitySchema storedTypes() {
         return storedTypes == null ? this : storedTypes;
     }
@@ -445,6 +445,14 @@ public final class EntitySchema {
         return Stream.of(line.split("[^\\p{javaJavaIdentifierPart}]+"))
                 .map(ScalarTypes::unbox)
                 .map(word -> ScalarTypes.isNumber(word) ? "" : word.replaceFirst("^(Sorted)?Set$", "List"))
+                .toList();
+    }
+
+    /** Returns the lines of the types that share their name with another, and that stored data cannot contain. */
+    public List<String> unstoredLines() {
+        return lines.stream()
+                .filter(line -> subjectOf(line).matches("(record|enum|family) .*") && !storedTypes().lines.contains(line))
+                .filter(line -> isAmbiguous(subjectOf(line).split(" ", 2)[1]))
                 .toList();
     }
 

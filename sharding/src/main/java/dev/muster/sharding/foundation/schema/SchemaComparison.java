@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.schema;
 
+import java.util.function.UnaryOperator;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.foundation.schema.Incompatibility.Severity;
 import java.util.ArrayList;
@@ -44,8 +45,8 @@ public final class SchemaComparison {
     private final List<ComponentChange> componentChanges = new ArrayList<>();
 
     private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>());
-    /** The reader's types that the current value can contain. */
-    private EntitySchema readerTypes;
+    /** Selects the types of a schema that the current value can contain. */
+    private UnaryOperator<EntitySchema> typesInValue = UnaryOperator.identity();
 
     /** Whether the current value is a snapshot that no upcast converts, and whose events may be deleted. */
     private boolean isSnapshot;
@@ -74,7 +75,7 @@ public final class SchemaComparison {
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
         this.writer = writer;
         this.reader = reader;
-        this.readerTypes = reader;
+        
         this.isExplicitName = isExplicitName;
     }
 
@@ -130,7 +131,7 @@ public final class SchemaComparison {
                 && reader.isEventSourced()
                 && !writer.lines().equals(reader.lines())) {
             compareVersions(
-                    writer.states(), writer.legacyStates(), reader.states().keySet(), reader, (name, type) -> {
+                    writer.states(), writer.legacyStates(), reader.states().keySet(), UnaryOperator.identity(), (name, type) -> {
                         isSnapshot = reader.states().containsKey(name);
                         if (isSnapshot && writer.states().containsKey(name) && !writer.hasSameApplyVersion(reader)) {
                             report(
@@ -176,7 +177,7 @@ public final class SchemaComparison {
         EntitySchema.RequestSchema read = reader.findReadableRequest(name);
         findings.clear();
         if (written != null && read != null) {
-            compareStoredValue(name, reader, () -> compare.accept(written, read));
+            compareStoredValue(name, UnaryOperator.identity(), () -> compare.accept(written, read));
         }
         return List.copyOf(findings);
     }
@@ -188,9 +189,9 @@ public final class SchemaComparison {
                 .toList();
     }
 
-    private void compareStoredValue(String name, EntitySchema types, Runnable comparison) {
+    private void compareStoredValue(String name, UnaryOperator<EntitySchema> types, Runnable comparison) {
         storedName = name;
-        readerTypes = types;
+        typesInValue = types;
         hasUnreadComponent = false;
         visitedTypePairs.clear();
         componentChanges.clear();
@@ -216,14 +217,14 @@ public final class SchemaComparison {
                     writer.events(),
                     writer.legacyEvents(),
                     reader.events().keySet(),
-                    reader.storedTypes(),
+                    EntitySchema::storedTypes,
                     this::compareEvent);
         } else {
             compareVersions(
                     writer.states(),
                     writer.legacyStates(),
                     reader.states().keySet(),
-                    reader.storedTypes(),
+                    EntitySchema::storedTypes,
                     this::compareState);
         }
     }
@@ -233,7 +234,7 @@ public final class SchemaComparison {
             Map<String, T> current,
             Map<String, T> legacy,
             Set<String> currentInReader,
-            EntitySchema types,
+            UnaryOperator<EntitySchema> types,
             BiConsumer<String, T> compare) {
         BiConsumer<String, T> compareStored =
                 (name, form) -> compareStoredValue(name, types, () -> compare.accept(name, form));
@@ -578,8 +579,8 @@ public final class SchemaComparison {
             SchemaType written,
             SchemaType read,
             BiConsumer<T, T> compare) {
-        List<T> sources = variants.apply(writer, written.name());
-        List<T> targets = variants.apply(readerTypes, read.name());
+        List<T> sources = variants.apply(typesInValue.apply(writer), written.name());
+        List<T> targets = variants.apply(typesInValue.apply(reader), read.name());
         List<T> removed = new ArrayList<>(sources);
         removed.removeAll(variants.apply(reader, read.name()));
         // The only description that can apply here must have replaced one, even if that is still in use elsewhere.

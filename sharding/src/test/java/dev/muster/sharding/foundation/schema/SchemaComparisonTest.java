@@ -66,7 +66,7 @@ class SchemaComparisonTest {
                         "event Paid(net: Net, fee: Fee)", "record Net()", "record Fee(cents: long)", "state long")
                 .lines();
         Function<List<DeclaredChange>, List<DataRisk>> risks =
-                changes -> SchemaComparison.findRisks(writer, EntitySchema.ofLocalType("Purse", lines, lines, changes));
+                changes -> SchemaComparison.findRisks(writer, EntitySchema.of("Purse", lines, lines, changes));
 
         assertThat(risks.apply(List.of()))
                 .extracting(DataRisk::replacement)
@@ -80,7 +80,7 @@ class SchemaComparisonTest {
     @Test
     void an_explicit_wire_name_rules_out_a_rename_only_in_its_own_record() {
         EntitySchema writer = schema("event Joined(mail: String)", "event Left(mail: String)", "state long");
-        EntitySchema reader = EntitySchema.ofLocalType(
+        EntitySchema reader = EntitySchema.of(
                 "Purse",
                 schema("event Joined(email: String)", "event Left(email: String)", "state long")
                         .lines(),
