@@ -1,18 +1,18 @@
 package dev.muster.runtime;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.List;
-import dev.muster.sharding.EntityType;
-import dev.muster.sharding.ProtocolTable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -65,10 +65,12 @@ class ChangedStateTest {
         protocolOf(CuredPurse.class, CuredPurse::new, PATIENT).requireRollback(kept);
         protocolOf(CuredPurse.class, CuredPurse::new, trimming).requireRollout(deleted);
         for (EntitySettings settings : List.of(trimming, PATIENT)) { // Removing the setting restores no event.
-            assertThatThrownBy(() -> protocolOf(Purse.class, Purse::new, settings).requireRollout(deleted))
+            assertThatThrownBy(
+                            () -> protocolOf(Purse.class, Purse::new, settings).requireRollout(deleted))
                     .hasMessageContaining("it deletes old events, and component deposits");
         }
-        assertThatThrownBy(() -> protocolOf(CuredPurse.class, CuredPurse::new, trimming).requireRollback(deleted))
+        assertThatThrownBy(() ->
+                        protocolOf(CuredPurse.class, CuredPurse::new, trimming).requireRollback(deleted))
                 .hasMessageContaining("it deletes old events, and the state is stored as");
     }
 

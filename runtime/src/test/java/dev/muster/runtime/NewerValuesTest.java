@@ -1,14 +1,18 @@
 package dev.muster.runtime;
 
-import dev.muster.sharding.Entity;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Update;
+import dev.muster.sharding.Workflow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,10 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("real-time")
 class NewerValuesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
 
     @TempDir
     private Path data;
+
+    record Bill(String order, long cents) {}
 
     static final class Till extends DurableEntity<Till, Long> {
         record Add(long cents) implements Request<Till, Long> {}
@@ -44,17 +51,27 @@ class NewerValuesTest {
         static final class Order extends EventSourcedEntity<Order, Long, Paid> {
             record Pay() implements Request<Order, Paid> {}
 
-            record Total() implements Request<Order, Long> {}
+            record Limit(long cents) {}
+
+            record GetLimit() implements Request<Order, Limit> {}
 
             Order() {
                 super(0L);
-                on(Total.class, total -> reply(state()));
+                on(GetLimit.class, get -> reply(new Limit(500)));
                 on(Pay.class, pay -> persist(new Paid(100)).thenReply(total -> new Paid(100)));
             }
 
             @Override
             protected Long apply(Long total, Paid paid) {
                 return total + paid.cents();
+            }
+        }
+
+        static final class Visit extends Workflow<Visit, Bill> {
+            Visit() {
+                step("pay", bill -> ask(Order.class, bill.order(), new Order.Pay()))
+                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents()))
+                        .within(DEADLINE);
             }
         }
 
@@ -65,7 +82,10 @@ class NewerValuesTest {
 
             Guest() {
                 super(0L);
-                on(Dine.class, dine -> save(0L).thenSend(entity(Order.class, dine.order()), new Order.Pay()).thenDone());
+                on(
+                        Dine.class,
+                        dine -> save(0L).thenSend(entity(Order.class, dine.order()), new Order.Pay())
+                                .thenDone());
                 on(Spent.class, spent -> reply(state()));
                 onReply(Order.Pay.class, (pay, paid) -> save(paid.cents()).thenDone());
             }
@@ -78,17 +98,27 @@ class NewerValuesTest {
         static final class Order extends EventSourcedEntity<Order, Long, Paid> {
             record Pay() implements Request<Order, Paid> {}
 
-            record Total() implements Request<Order, Long> {}
+            record Limit(Optional<Long> cents) {}
+
+            record GetLimit() implements Request<Order, Limit> {}
 
             Order() {
                 super(0L);
-                on(Total.class, total -> reply(state()));
+                on(GetLimit.class, get -> reply(new Limit(Optional.empty())));
                 on(Pay.class, pay -> persist(new Paid(100, 7)).thenReply(total -> new Paid(100, 7)));
             }
 
             @Override
             protected Long apply(Long total, Paid paid) {
                 return total + paid.cents() + paid.tip();
+            }
+        }
+
+        static final class Visit extends Workflow<Visit, Bill> {
+            Visit() {
+                step("pay", bill -> ask(Order.class, bill.order(), new Order.Pay()))
+                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents() + paid.tip()))
+                        .within(DEADLINE);
             }
         }
 
@@ -99,9 +129,14 @@ class NewerValuesTest {
 
             Guest() {
                 super(0L);
-                on(Dine.class, dine -> save(0L).thenSend(entity(Order.class, dine.order()), new Order.Pay()).thenDone());
+                on(
+                        Dine.class,
+                        dine -> save(0L).thenSend(entity(Order.class, dine.order()), new Order.Pay())
+                                .thenDone());
                 on(Spent.class, spent -> reply(state()));
-                onReply(Order.Pay.class, (pay, paid) -> save(paid.cents() + paid.tip()).thenDone());
+                onReply(
+                        Order.Pay.class,
+                        (pay, paid) -> save(paid.cents() + paid.tip()).thenDone());
             }
         }
     }
@@ -112,26 +147,52 @@ class NewerValuesTest {
         try (Node old = oldNode().start()) {
             try (Node next = newNode().seeds(old.self().node().address()).start()) {
                 old.consumer("till").pause().toCompletableFuture().join();
-                String order = findHostedBy(next, New.Order.class, new New.Order.Total());
+                String order = findHostedBy(next, New.Order.class, new New.Order.GetLimit());
                 String guest = findHostedBy(old, Old.Guest.class, new Old.Guest.Spent());
+                EntityRef<Old.Visit> visit =
+                        old.entity(Old.Visit.class, findHostedBy(old, Old.Visit.class, Old.Visit.status()));
                 List<Update<Old.Paid>> updates = new CopyOnWriteArrayList<>();
                 var unused = old.eventsOf(Old.Order.class, order).after(0).forEach(updates::add);
 
+                assertThatThrownBy(() -> old.entity(Old.Order.class, order).await(new Old.Order.GetLimit()))
+                        .isInstanceOf(UnserializableMessage.class)
+                        .hasMessageContaining("is null, which long cannot hold");
                 old.entity(Old.Guest.class, guest).await(new Old.Guest.Dine(order));
+                visit.await(Old.Visit.start(new Bill(order, 0)));
 
                 await().atMost(PATIENCE).until(() -> updates.stream().anyMatch(NewerValuesTest::isUnreadable));
                 assertThat(updates).noneMatch(Update.Item.class::isInstance);
-                old.close();
                 await().atMost(PATIENCE)
-                        .until(() -> next.entity(New.Guest.class, guest).await(new New.Guest.Spent()), spent -> spent > 0);
-                assertThat(next.entity(New.Guest.class, guest).await(new New.Guest.Spent())).isEqualTo(107);
+                        .during(DEADLINE)
+                        .until(
+                                () -> visit.await(Old.Visit.status()).reason(),
+                                reason -> reason.contains(
+                                        "its reply waits for a node of the release that reads the component tip"));
+                old.close();
+                assertThat(next.entity(New.Visit.class, visit.id())
+                                .await(New.Visit.awaitResult())
+                                .plan()
+                                .cents())
+                        .isEqualTo(107);
+                await().atMost(PATIENCE)
+                        .until(
+                                () -> next.entity(New.Guest.class, guest).await(new New.Guest.Spent()),
+                                spent -> spent > 0);
+                assertThat(next.entity(New.Guest.class, guest).await(new New.Guest.Spent()))
+                        .isEqualTo(107);
             }
         }
 
         try (Node rolledBack = oldNode().start()) {
             rolledBack.consumer("till").resume().toCompletableFuture().join();
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(rolledBack.consumer("till").status().toCompletableFuture().join().failures().values())
+                    .untilAsserted(() -> assertThat(rolledBack
+                                    .consumer("till")
+                                    .status()
+                                    .toCompletableFuture()
+                                    .join()
+                                    .failures()
+                                    .values())
                             .singleElement()
                             .asString()
                             .contains("component tip of Paid", "@Wire(dropped = \"tip\")"));
@@ -139,8 +200,8 @@ class NewerValuesTest {
         }
 
         try (Node returned = newNode().start()) {
-            await().atMost(PATIENCE).until(() -> totalOf(returned) > 0);
-            assertThat(totalOf(returned)).isEqualTo(107);
+            await().atMost(PATIENCE).until(() -> totalOf(returned) >= 200);
+            assertThat(totalOf(returned)).isEqualTo(214);
         }
     }
 
@@ -152,10 +213,10 @@ class NewerValuesTest {
         return node.entity(Till.class, "till").await(new Till.Add(0));
     }
 
-    private static <E extends Entity<E>> String findHostedBy(Node node, Class<E> type, Request<E, Long> query) {
+    private static <E extends Entity<E>> String findHostedBy(Node node, Class<E> type, Request<E, ?> query) {
         return IntStream.range(0, 10_000)
                 .mapToObj(Integer::toString)
-                .filter(id -> node.entity(type, id).await(query) == 0) // This allocates the shard.
+                .filter(id -> node.entity(type, id).await(query) != null) // This allocates the shard.
                 .filter(id -> node.where(type, id)
                         .exceptionally(late -> Optional.empty())
                         .toCompletableFuture()
@@ -168,13 +229,25 @@ class NewerValuesTest {
     private Node.Builder oldNode() {
         return node().entity(Old.Order.class, Old.Order::new, PATIENT)
                 .entity(Old.Guest.class, Old.Guest::new, PATIENT)
-                .consumer("till", Old.Order.class, (paid, to) -> to.send(Till.class, "till", new Till.Add(paid.event().cents())));
+                .entity(Old.Visit.class, Old.Visit::new, PATIENT)
+                .consumer(
+                        "till",
+                        Old.Order.class,
+                        (paid, to) -> to.send(
+                                Till.class, "till", new Till.Add(paid.event().cents())));
     }
 
     private Node.Builder newNode() {
         return node().entity(New.Order.class, New.Order::new, PATIENT)
                 .entity(New.Guest.class, New.Guest::new, PATIENT)
-                .consumer("till", New.Order.class, (paid, to) -> to.send(Till.class, "till", new Till.Add(paid.event().cents() + paid.event().tip())));
+                .entity(New.Visit.class, New.Visit::new, PATIENT)
+                .consumer(
+                        "till",
+                        New.Order.class,
+                        (paid, to) -> to.send(
+                                Till.class,
+                                "till",
+                                new Till.Add(paid.event().cents() + paid.event().tip())));
     }
 
     private Node.Builder node() {

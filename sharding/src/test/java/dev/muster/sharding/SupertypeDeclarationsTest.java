@@ -180,6 +180,12 @@ class SupertypeDeclarationsTest {
     }
 
     @Test
+    void an_upcast_that_covers_a_current_event_is_refused() {
+        assertThatThrownBy(() -> till(till -> till.upcast(Event.class, old -> old)))
+                .hasMessageContaining("which is still its event");
+    }
+
+    @Test
     void a_downcast_to_an_interface_is_refused() {
         assertThatThrownBy(() -> till(till -> till.downcast(Added.class, OldEvent.class, added -> new Viewed())))
                 .hasMessageContaining("the result of a downcast must be a record, but OldEvent is abstract");

@@ -359,8 +359,8 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public boolean usesReply(String tag) {
-        return inputs().usesReply(tag);
+    public boolean postponeIfUsed(String tag, String component) {
+        return inputs().postponeIfUsed(tag, component);
     }
 
     @Override

@@ -50,10 +50,6 @@ public final class ReleaseAdmission {
 
     /** Searches the store for the values that are at risk. */
     public void requireReadableStore(ReleaseContract contract) {
-        requireReadableStore(contract, false);
-    }
-
-    private void requireReadableStore(ReleaseContract contract, boolean isWriterRunning) {
         List<DataRisk> risks = risksOf(contract);
         if (!risks.isEmpty()) {
             LOG.info(
@@ -62,7 +58,7 @@ public final class ReleaseAdmission {
         }
         storedData
                 .findLoss(risks)
-                .or(() -> storedData.findLostSnapshot(contract, deletesEvents, isWriterRunning))
+                .or(() -> storedData.findLostSnapshot(contract, deletesEvents))
                 .ifPresent(loss -> {
                     throw new StartupRejectedException(
                             ReleaseManager.UnreadableStoreException.messageFor(List.of(loss)));
@@ -86,7 +82,7 @@ public final class ReleaseAdmission {
                     exclusive.get(), "muster.keep-rollback lets the previous release come back. Turn it off");
         }
         contract.findOngoingRisks(protocols, memberHashes).stream().findFirst().ifPresent(this::awaitRestrictedMembers);
-        requireReadableStore(contract, !memberHashes.isEmpty());
+        requireReadableStore(contract);
         return exclusive.isPresent();
     }
 

@@ -54,10 +54,8 @@ public final class StoredDataCheck {
      * deleted.
      *
      * @param deletesEvents tests whether any release may have deleted old events of a type
-     * @param isWriterRunning whether another release still serves, and so may replace a snapshot with any value
      */
-    public Optional<String> findLostSnapshot(
-            ReleaseContract contract, Predicate<String> deletesEvents, boolean isWriterRunning) {
+    public Optional<String> findLostSnapshot(ReleaseContract contract, Predicate<String> deletesEvents) {
         for (TypeProtocol protocol : protocols) {
             boolean isRollback = contract.isRollback(protocol.name(), protocols);
             // Only the contract's release can have deleted events, because no release does during a rollout.
@@ -67,12 +65,8 @@ public final class StoredDataCheck {
                     .orElse(List.of());
             if (!risks.isEmpty() && deletesEvents.test(protocol.name())) {
                 Search search = new Search(protocol, risks);
-                boolean mayTurnUnreadable =
-                        isWriterRunning && risks.stream().anyMatch(risk -> risk.kind() != DataRisk.Kind.UNLIKELY);
-                Predicate<SelectedSnapshot> isReadable =
-                        snapshot -> !mayTurnUnreadable && search.isReadable(snapshot, isRollback);
                 Optional<String> loss =
-                        scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isReadable));
+                        scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isRollback));
                 if (loss.isPresent()) {
                     return loss;
                 }
@@ -147,20 +141,20 @@ public final class StoredDataCheck {
                             + " schema or applyVersion");
         }
 
-        Optional<String> checkSnapshots(String persistenceId, Predicate<SelectedSnapshot> isReadable) {
+        Optional<String> checkSnapshots(String persistenceId, boolean isRollback) {
             long newestNr = 0;
             long readableNr = 0;
             for (SelectedSnapshot snapshot : readSnapshots(entityOf(persistenceId))) {
                 long sequenceNr = snapshot.metadata().sequenceNr();
                 newestNr = Math.max(newestNr, sequenceNr);
-                readableNr = isReadable.test(snapshot) ? Math.max(readableNr, sequenceNr) : readableNr;
+                readableNr = isReadable(snapshot, isRollback) ? Math.max(readableNr, sequenceNr) : readableNr;
             }
             return readableNr == newestNr || hasEntry(persistenceId, readableNr + 1) || startsAtErasure(persistenceId)
                     ? Optional.empty()
                     : Optional.of(describe(risks, persistenceId) + ", whose older events are deleted");
         }
 
-        boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
+        private boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
             if (!(snapshot.snapshot() instanceof StoredState stored)) {
                 return false;
             }

@@ -101,7 +101,7 @@ public record ReleaseContract(
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
             releases = List.copyOf(releases);
- unstoredLines = List.copyOf(unstoredLines);
+            unstoredLines = List.copyOf(unstoredLines);
             newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
@@ -117,11 +117,13 @@ public record ReleaseContract(
             }
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
-            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, unstoredLines);
+            return new TypeContract(
+                    currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, unstoredLines);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents, releases, unstoredLines);
+            return new TypeContract(
+                    currentLines, legacyLines, abortedLines, true, newerComponents, releases, unstoredLines);
         }
 
         /** Notes a release of the application in which the type has its current schema. */
@@ -129,7 +131,14 @@ public record ReleaseContract(
             List<String> all =
                     new ArrayList<>(releases.subList(Math.max(0, releases.size() + 1 - MAX_RELEASES), releases.size()));
             all.add(checksum + ":" + checksumOf(currentLines));
-            return new TypeContract(currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, indexOf(checksum + ":.*") >= 0 ? releases : all, schema.unstoredLines());
+            return new TypeContract(
+                    currentLines,
+                    legacyLines,
+                    abortedLines,
+                    hasOtherRelease,
+                    newerComponents,
+                    indexOf(checksum + ":.*") >= 0 ? releases : all,
+                    schema.unstoredLines());
         }
 
         /** Forgets the place of a release that reads newer components again, so that it becomes the latest. */
@@ -140,7 +149,13 @@ public record ReleaseContract(
             return stillNewer.containsAll(newerComponents)
                     ? this
                     : new TypeContract(
-                            currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, others, unstoredLines);
+                            currentLines,
+                            legacyLines,
+                            abortedLines,
+                            hasOtherRelease,
+                            newerComponents,
+                            others,
+                            unstoredLines);
         }
 
         /** Returns whether a release of the application has served before the latest one with the current schema. */
@@ -515,7 +530,13 @@ public record ReleaseContract(
      */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
-                .map(type -> EntitySchema.of(typeName, type.currentLines(), type.currentLines().stream().filter(line -> !type.unstoredLines().contains(line)).toList(), List.of()));
+                .map(type -> EntitySchema.of(
+                        typeName,
+                        type.currentLines(),
+                        type.currentLines().stream()
+                                .filter(line -> !type.unstoredLines().contains(line))
+                                .toList(),
+                        List.of()));
     }
 
     /**
@@ -621,7 +642,10 @@ public record ReleaseContract(
                                 .values()),
                         typesWithOtherRelease.contains(name),
                         newerComponents.getOrDefault(name, new TreeSet<>()),
-                        releases.getOrDefault(name, List.of()), lines.stream().filter(line -> text.contains("/ " + line)).toList())));
+                        releases.getOrDefault(name, List.of()),
+                        lines.stream()
+                                .filter(line -> text.contains("/ " + line))
+                                .toList())));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
     }
 

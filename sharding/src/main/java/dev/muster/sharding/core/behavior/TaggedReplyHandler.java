@@ -35,8 +35,8 @@ public interface TaggedReplyHandler {
     @Nullable
     Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
 
-    /** Returns whether the application's code gets the reply. */
-    boolean usesReply(String tag);
+    /** Notes that a reply has a newer release's component, and returns whether it must wait for that release. */
+    boolean postponeIfUsed(String tag, String component);
 
     /** Handles the receiver's rejection. */
     Effect<Void> onRejected(String tag, @Nullable String code, String reason);

@@ -108,15 +108,14 @@ final class ReplyTurn extends Turn {
                         .findNewerInReply(message, decoded)
                         .orElse(null)
                 : null;
-        if (newer != null && instance.behavior().handlers().usesReply(message.tag(), request)) {
-            throw new ReleaseMismatchException("the reply has a value in the component " + newer.name() + " of "
-                    + newer.recordName() + ", which only the release that is being rolled out reads");
+        if (newer != null) {
+            instance.behavior().handlers().postponeReplyIfUsed(message.tag(), request, newer);
         }
         return instance.behavior().receiveReply(message.tag(), request, valueOf(reply));
     }
 
     private static @Nullable Object valueOf(@Nullable Object reply) {
-        return reply instanceof Decoded decoded ? decoded.valueEvenIfPartial() : reply;
+        return reply instanceof Decoded decoded ? decoded.valueUnlessChanged() : reply;
     }
 
     /**

@@ -150,7 +150,7 @@ final class SnapshotWriter {
 
     /** Saves the instance's state under a sequence number if {@link SnapshotInterval#isSnapshotDue} says so. */
     void saveIfDue(EntityStorage.Instance instance, long sequenceNr, int everyEvents, int deliveryStateSize) {
-        if (!sinceSnapshot.isSnapshotDue(everyEvents, deliveryStateSize)) {
+        if (!sinceSnapshot.isSnapshotDue(everyEvents, deliveryStateSize) || mustKeepSnapshot()) {
             return;
         }
         sinceSnapshot.reset();
@@ -256,6 +256,13 @@ final class SnapshotWriter {
                 deletion,
                 deleted -> {},
                 cause -> LOG.debug("[{}] failed to delete old snapshots: [{}]", label(), cause.toString()));
+    }
+
+    /** A member was admitted because it reads the snapshot that stands for the deleted events, but may not read the next. */
+    private boolean mustKeepSnapshot() {
+        return slot == SnapshotSlot.FIRST
+                && keptEvents() < Long.MAX_VALUE
+                && storage.type().rollout().narrowerReaders().mayLoseSnapshots();
     }
 
     private boolean shouldReturnToFirstSlot() {

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.codec;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -57,6 +58,18 @@ public final class Decoded {
     @SuppressWarnings("NullAway") // Most callers read a value that cannot be null.
     public Object valueEvenIfPartial() {
         return value;
+    }
+
+    /**
+     * Returns the value for a reader that may ignore components.
+     *
+     * @throws UnserializableMessage if a part was read as another value
+     */
+    public Object valueUnlessChanged() {
+        if (change != null) {
+            throw new UnserializableMessage(storedName + " cannot be decoded: " + change);
+        }
+        return valueEvenIfPartial();
     }
 
     public Set<Ignored> ignored() {

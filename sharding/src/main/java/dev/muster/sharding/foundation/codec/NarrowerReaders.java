@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.SchemaComparison;
 import dev.muster.sharding.foundation.schema.WriteRisks;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,8 @@ import java.util.stream.Stream;
 public final class NarrowerReaders {
     private volatile Period current = new Period(List.of(), new AtomicInteger());
 
+    private volatile boolean mayLoseSnapshots;
+
     /** The earlier periods that may have writes in flight. */
     @GuardedBy("this")
     private final List<Period> ended = new ArrayList<>();
@@ -40,6 +43,10 @@ public final class NarrowerReaders {
                 readers.add(new Reader(risks, own.isEventSourced(), names));
             }
         }
+        mayLoseSnapshots = members.stream()
+                .anyMatch(member -> !new SchemaComparison(own, member, name -> false)
+                        .findRisksInSnapshots(false)
+                        .isEmpty());
         ended.add(current);
         current = new Period(readers, new AtomicInteger());
         removeFinishedPeriods();
@@ -54,6 +61,11 @@ public final class NarrowerReaders {
     @GuardedBy("this")
     private void removeFinishedPeriods() {
         ended.removeIf(period -> period.writesInFlight().get() == 0);
+    }
+
+    /** Returns whether a member may be unable to read a snapshot of this release. */
+    public boolean mayLoseSnapshots() {
+        return mayLoseSnapshots;
     }
 
     boolean isEmpty() {

@@ -208,7 +208,10 @@ final class VersionedCodec {
         String name = versionedName(baseName, WireNames.versionOf(type.getRawClass()));
         Version registered = new Version(encoder, new TypeCodec(type, describe(name)), upcast);
         Version other = byName.putIfAbsent(name, registered);
-        if (other != null) {
+        if (other != null && other.type().equals(type)) {
+            throw new IllegalArgumentException(entityTypeName + " has an upcast for " + name + ", which is still its "
+                    + kind + "; give the upcast a record that is no longer part of the " + kind + " type");
+        } else if (other != null) {
             throw new IllegalArgumentException(entityTypeName + " has two " + kind + "s with the wire name " + name
                     + ": " + other.type().getRawClass().getName() + " and "
                     + type.getRawClass().getName() + "; give one of them a different name or version with @Wire");

@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -132,6 +133,9 @@ public final class WireCodec {
 
     static ObjectMapper createMapper() {
         CBORFactory factory = CBORFactory.builder()
+                .disable(
+                        JsonFactory.Feature
+                                .CANONICALIZE_FIELD_NAMES) // The keys of maps would flood the table of names.
                 .streamReadConstraints(StreamReadConstraints.builder()
                         .maxNestingDepth(MAX_NESTING_DEPTH)
                         .maxNameLength(MAX_KEY_CHARS)

@@ -504,7 +504,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
                 return reply;
             }
             Decoded decoded = target.protocol().decodeReply(requestClass, reply);
-            return isForOutbox() ? decoded : decoded.valueEvenIfPartial();
+            return isForOutbox() ? decoded : decoded.valueUnlessChanged();
         } finally {
             if (holdsTurn) { // The caller's callbacks may block, so they must not run in the turn.
                 asks.largeReplies().onDecoded(reply.size());

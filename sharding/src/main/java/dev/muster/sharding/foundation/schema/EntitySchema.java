@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.schema;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -421,24 +423,43 @@ public final class EntitySchema {
     }
 
     /**
-     * Leaves out each of a writer's types of which this schema also has a narrower variant. The lines do not show which
-     * of the two is stored, so a value must fit the narrower one.
+     * Returns this schema with the narrowest choice among namesakes, because the lines do not show which of them
+     * applies to a writer's value. It lacks each record that differs from a changed one only by the width of its
+     * components, and each constant that a changed enum or sealed type does not share with the writer's.
      */
-    EntitySchema withoutNamesakesOfNarrowedTypes(EntitySchema writer) {
-        List<String> added = lines.stream().filter(line -> !writer.lines.contains(line)).toList();
+    EntitySchema narrowedFor(EntitySchema writer) {
+        Set<List<String>> changed = lines.stream()
+                .filter(line -> !writer.lines.contains(line))
+                .map(EntitySchema::wordsIgnoringWidth)
+                .collect(Collectors.toSet());
         List<String> kept = lines.stream()
-                .filter(line -> added.contains(line) || added.stream().noneMatch(other -> mayNarrow(other, line)))
+                .filter(line -> !writer.lines.contains(line) || !changed.contains(wordsIgnoringWidth(line)))
                 .toList();
-        return kept.size() == lines.size() ? this : parse(kept).getOrDefault(typeName, this);
+        EntitySchema narrowed = parse(kept).getOrDefault(typeName, empty(typeName));
+        narrowed.choiceVariants.forEach((name, variants) -> {
+            Set<String> inDoubt = findChoicesInDoubt(writer.choiceVariants(name), variants);
+            variants.replaceAll(variant -> variant.stream()
+                    .filter(choice -> !inDoubt.contains(choice))
+                    .collect(Collectors.toCollection(TreeSet::new)));
+        });
+        return narrowed;
     }
 
-    private static boolean mayNarrow(String line, String original) {
-        if (!subjectOf(line).equals(subjectOf(original))) {
-            return false;
+    /** A variant that the writer lacks may correspond to one that the reader lacks, or else to one that it narrows. */
+    private static Set<String> findChoicesInDoubt(List<SortedSet<String>> written, List<SortedSet<String>> read) {
+        Set<String> inDoubt = new HashSet<>();
+        boolean hasChangedSource = !read.containsAll(written);
+        for (SortedSet<String> target : read) {
+            for (SortedSet<String> source : written) {
+                boolean mayCorrespond = hasChangedSource
+                        ? !read.contains(source) && !Collections.disjoint(source, target)
+                        : source.containsAll(target);
+                if (mayCorrespond && !written.contains(target)) {
+                    source.stream().filter(choice -> !target.contains(choice)).forEach(inDoubt::add);
+                }
+            }
         }
-        List<String> words = wordsIgnoringWidth(line);
-        List<String> originalWords = wordsIgnoringWidth(original);
-        return subjectOf(line).startsWith("record") ? originalWords.equals(words) : originalWords.containsAll(words);
+        return inDoubt;
     }
 
     private static List<String> wordsIgnoringWidth(String line) {
@@ -451,7 +472,8 @@ public final class EntitySchema {
     /** Returns the lines of the types that share their name with another, and that stored data cannot contain. */
     public List<String> unstoredLines() {
         return lines.stream()
-                .filter(line -> subjectOf(line).matches("(record|enum|family) .*") && !storedTypes().lines.contains(line))
+                .filter(line -> subjectOf(line).matches("(record|enum|family) .*")
+                        && !storedTypes().lines.contains(line))
                 .filter(line -> isAmbiguous(subjectOf(line).split(" ", 2)[1]))
                 .toList();
     }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.schema;
 
-import java.util.function.UnaryOperator;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.foundation.schema.Incompatibility.Severity;
 import java.util.ArrayList;
@@ -17,6 +16,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +75,7 @@ public final class SchemaComparison {
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
         this.writer = writer;
         this.reader = reader;
-        
+
         this.isExplicitName = isExplicitName;
     }
 
@@ -131,7 +131,11 @@ public final class SchemaComparison {
                 && reader.isEventSourced()
                 && !writer.lines().equals(reader.lines())) {
             compareVersions(
-                    writer.states(), writer.legacyStates(), reader.states().keySet(), UnaryOperator.identity(), (name, type) -> {
+                    writer.states(),
+                    writer.legacyStates(),
+                    reader.states().keySet(),
+                    UnaryOperator.identity(),
+                    (name, type) -> {
                         isSnapshot = reader.states().containsKey(name);
                         if (isSnapshot && writer.states().containsKey(name) && !writer.hasSameApplyVersion(reader)) {
                             report(
@@ -516,10 +520,8 @@ public final class SchemaComparison {
             if (storedName != null && ScalarTypes.lacksSpecialValue(written.name(), read.name())) {
                 compareAsUnlikely(() -> reportTypeChange(location, Severity.NUMERIC_NARROWING, written, read));
             }
-            if (storedName != null
-                    && written.name().equals("UUID")
-                    && read.name().equals("String")) {
-                reportTypeChange(location, Severity.ALL_VALUES, written, read); // A UUID is stored as 16 bytes.
+            if (written.name().equals("UUID") && read.name().equals("String")) {
+                reportTypeChange(location, Severity.ALL_VALUES, written, read); // A UUID is encoded as 16 bytes.
             }
         } else if (written.isCharArray() && read.isSequence() && !read.isCharArray()) {
             reportTypeChange(location, Severity.ALL_VALUES, written, read); // A char[] is encoded as text.
@@ -606,7 +608,7 @@ public final class SchemaComparison {
             SchemaType read, Map<String, SchemaType> from, Map<String, SchemaType> to) {
         return !from.equals(to)
                 && from.keySet().equals(to.keySet())
-                && reader.recordVariants(read.name()).stream()
+                && typesInValue.apply(reader).recordVariants(read.name()).stream()
                         .anyMatch(other -> !other.equals(to) && other.keySet().equals(to.keySet()));
     }
 

@@ -18,7 +18,7 @@ public final class WriteRisks {
 
     public WriteRisks(EntitySchema writer, EntitySchema reader) {
         this.writer = writer;
-        this.reader = reader.withoutNamesakesOfNarrowedTypes(writer);
+        this.reader = reader.narrowedFor(writer);
         this.risks = SchemaComparison.findRisks(writer, this.reader);
     }
 

@@ -24,7 +24,7 @@ public final class Feeds {
         Subscriptions.Source source =
                 new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass);
         Function<Cbor, R> decoder = reply -> (R) Objects.requireNonNull(
-                target.protocol().decodeReply(queryClass, reply).valueEvenIfPartial());
+                target.protocol().decodeReply(queryClass, reply).valueUnlessChanged());
         return subscriber -> target.subscriptions()
                 .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
     }

@@ -113,8 +113,7 @@ final class DrawnHistory implements AutoCloseable {
         boolean stopsAll = isExclusive || (finishes && random.nextInt(4) == 0);
         StoredDataCheck check = new StoredDataCheck(() -> store, protocols);
         Optional<String> refusal = check.findLoss(searchedRisks)
-                .or(() -> check.findLostSnapshot(
-                        contracts.current, type -> storage == Storage.TRIMMED_EVENTS, !stopsAll));
+                .or(() -> check.findLostSnapshot(contracts.current, type -> storage == Storage.TRIMMED_EVENTS));
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             count("refused release");
@@ -269,9 +268,11 @@ final class DrawnHistory implements AutoCloseable {
                             after.byKey().get(key) == null
                                     || (after.byKey().get(key) instanceof Leaf leaf && leaf.isZero()),
                             where + " has gained " + read);
-                } else if (reader == Reader.HANDLER && part instanceof Parts && isNoValue(part)) {
+                } else if (reader == Reader.HANDLER
+                        && part instanceof Parts
+                        && after.byKey().get(key) == null) {
                     // In a request, a collection without elements is empty, and a renamed one is missing.
-                    require(isNoValue(after.byKey().get(key)), where + " has gained " + read);
+                    require(isNoValue(part), where + "." + key + " has lost " + part);
                 } else if (after.byKey().containsKey(key)) {
                     requireSame(part, after.byKey().get(key), reader, where + "." + key);
                 } else {

@@ -258,6 +258,11 @@ public final class DrawnLineage {
         } else if (!isOriginal || (change.equals("upcast") && (storage == Storage.WORKFLOW || editions.size() > 1))) {
             return null;
         }
+        if (last.legacy() != null
+                && !change.startsWith("rename")
+                && last.root().parts().anyMatch(part -> part.kind() == Kind.SET)) {
+            return null; // The upcast, which is the application's code, would merge elements.
+        }
         String newName = "r" + ++lastId;
         int index = fields.indexOf(field);
         switch (change) {

@@ -48,6 +48,24 @@ class NarrowedNamesakeTest {
         assertThatCode(() -> store("LARGE", "WIDE", new Line(1L, Size.LARGE))).doesNotThrowAnyException();
     }
 
+    @Test
+    void holds_back_a_new_constant_that_an_unrelated_namesake_has_always_had() {
+        List<String> own = new ArrayList<>(PROTOCOL.schema().lines());
+        own.add("Cart enum Size[LARGE, HUGE]");
+        List<String> member =
+                own.stream().map(line -> line.replace("SMALL, LARGE", "SMALL")).toList();
+        RolloutGuard guard = new RolloutGuard();
+        guard.narrowerReaders()
+                .update(
+                        EntitySchema.parse(own).get("Cart"),
+                        List.of(EntitySchema.parse(member).get("Cart")));
+
+        assertThatCode(() -> guard.encodeEvent(PROTOCOL, new Cart.Added(new Line(1L, Size.SMALL))))
+                .doesNotThrowAnyException();
+        assertThatThrownBy(() -> guard.encodeEvent(PROTOCOL, new Cart.Added(new Line(1L, Size.LARGE))))
+                .isInstanceOf(ReleaseMismatchException.class);
+    }
+
     private static void requireHeldBack(String text, String inNamesake, Line line) {
         store(text, inNamesake, new Line(1L, Size.SMALL));
         assertThatThrownBy(() -> store(text, inNamesake, line)).isInstanceOf(ReleaseMismatchException.class);
@@ -59,7 +77,8 @@ class NarrowedNamesakeTest {
                 .filter(own -> own.contains(text) && !own.contains("state"))
                 .forEach(own -> lines.add(own.replace(text, inNamesake)));
         RolloutGuard guard = new RolloutGuard();
-        guard.narrowerReaders().update(PROTOCOL.schema(), List.of(EntitySchema.parse(lines).get("Cart")));
+        guard.narrowerReaders()
+                .update(PROTOCOL.schema(), List.of(EntitySchema.parse(lines).get("Cart")));
         var unused = guard.encodeEvent(PROTOCOL, new Cart.Added(line));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -82,6 +83,14 @@ class PresentValuesTest {
         assertThatThrownBy(() -> OLD.decodeRequest(NEW.encodeSentRequest(withAge(Optional.empty()))))
                 .isInstanceOf(ReleaseMismatchException.class)
                 .hasMessageContaining("the component age of Change is null, which long cannot hold");
+    }
+
+    @Test
+    void a_release_that_would_read_a_sent_uuid_as_text_cannot_serve_beside_its_sender() {
+        assertThat(ProtocolConflicts.findBetween(
+                        List.of("Profile request Link(UUID id) -> Void"),
+                        List.of("Profile request Link(String id) -> Void")))
+                .anyMatch(conflict -> conflict.contains("is written as UUID and read as String"));
     }
 
     private static New.Change withAge(Optional<Long> age) {
