@@ -61,6 +61,9 @@ public record ReleaseContract(
     /** Ends the lines of a joined release, unless its version of Muster accepts undeclared replacements. */
     private static final String CHECKED_LINE = "replacements-checked";
 
+    /** Precedes the copy of a protocol line that describes no stored data. */
+    private static final String UNSTORED = "/ ";
+
     public ReleaseContract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
         steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
@@ -326,10 +329,13 @@ public record ReleaseContract(
 
     private static List<EntitySchema> schemasIn(Stream<List<String>> releases, String typeName) {
         String prefix = typeName + " ";
-        return releases.map(lines ->
-                        lines.stream().filter(line -> line.startsWith(prefix)).toList())
-                .flatMap(lines -> EntitySchema.parse(lines).values().stream())
+        return releases.map(lines -> schemaOf(typeName, lines.stream().filter(line -> line.startsWith(prefix)).toList(), line -> lines.contains(UNSTORED + line)))
+                .filter(schema -> !schema.lines().isEmpty())
                 .toList();
+    }
+
+    private static EntitySchema schemaOf(String typeName, List<String> lines, Predicate<String> isUnstored) {
+        return EntitySchema.of(typeName, lines, lines.stream().filter(isUnstored.negate()).toList(), List.of());
     }
 
     /**
@@ -420,6 +426,7 @@ public record ReleaseContract(
         SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
         List<String> lines = new ArrayList<>(linesOf(schemasOf(protocols)));
         if (!lines.equals(next.get(protocolHash))) {
+            schemasOf(protocols).values().forEach(schema -> schema.unstoredLines().forEach(line -> lines.add(UNSTORED + line)));
             lines.add(CHECKED_LINE);
         }
         next.put(protocolHash, List.copyOf(lines));
@@ -530,13 +537,7 @@ public record ReleaseContract(
      */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
-                .map(type -> EntitySchema.of(
-                        typeName,
-                        type.currentLines(),
-                        type.currentLines().stream()
-                                .filter(line -> !type.unstoredLines().contains(line))
-                                .toList(),
-                        List.of()));
+                .map(type -> schemaOf(typeName, type.currentLines(), type.unstoredLines()::contains));
     }
 
     /**
@@ -560,7 +561,7 @@ public record ReleaseContract(
         for (Map.Entry<String, TypeContract> type : types.entrySet()) {
             TypeContract typeContract = type.getValue();
             typeContract.currentLines().forEach(line -> text.add("= " + line));
-            typeContract.unstoredLines().forEach(line -> text.add("/ " + line));
+            typeContract.unstoredLines().forEach(line -> text.add(UNSTORED + line));
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
             typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));
@@ -644,7 +645,7 @@ public record ReleaseContract(
                         newerComponents.getOrDefault(name, new TreeSet<>()),
                         releases.getOrDefault(name, List.of()),
                         lines.stream()
-                                .filter(line -> text.contains("/ " + line))
+                                .filter(line -> text.contains(UNSTORED + line))
                                 .toList())));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
     }

@@ -428,16 +428,18 @@ public final class EntitySchema {
      * components, and each constant that a changed enum or sealed type does not share with the writer's.
      */
     EntitySchema narrowedFor(EntitySchema writer) {
-        Set<List<String>> changed = lines.stream()
+        List<String> stored = new ArrayList<>(lines);
+        stored.removeAll(unstoredLines());
+        Set<List<String>> changed = stored.stream()
                 .filter(line -> !writer.lines.contains(line))
                 .map(EntitySchema::wordsIgnoringWidth)
                 .collect(Collectors.toSet());
-        List<String> kept = lines.stream()
+        List<String> kept = stored.stream()
                 .filter(line -> !writer.lines.contains(line) || !changed.contains(wordsIgnoringWidth(line)))
                 .toList();
         EntitySchema narrowed = parse(kept).getOrDefault(typeName, empty(typeName));
         narrowed.choiceVariants.forEach((name, variants) -> {
-            Set<String> inDoubt = findChoicesInDoubt(writer.choiceVariants(name), variants);
+            Set<String> inDoubt = writer.findChoicesInDoubt(name, variants);
             variants.replaceAll(variant -> variant.stream()
                     .filter(choice -> !inDoubt.contains(choice))
                     .collect(Collectors.toCollection(TreeSet::new)));
@@ -445,8 +447,9 @@ public final class EntitySchema {
         return narrowed;
     }
 
-    /** A variant that the writer lacks may correspond to one that the reader lacks, or else to one that it narrows. */
-    private static Set<String> findChoicesInDoubt(List<SortedSet<String>> written, List<SortedSet<String>> read) {
+    /** A variant that this writer lacks may correspond to one that the reader lacks, or else to one that it narrows. */
+    private Set<String> findChoicesInDoubt(String name, List<SortedSet<String>> read) {
+        List<SortedSet<String>> written = storedTypes().choiceVariants(name);
         Set<String> inDoubt = new HashSet<>();
         boolean hasChangedSource = !read.containsAll(written);
         for (SortedSet<String> target : read) {
@@ -454,7 +457,7 @@ public final class EntitySchema {
                 boolean mayCorrespond = hasChangedSource
                         ? !read.contains(source) && !Collections.disjoint(source, target)
                         : source.containsAll(target);
-                if (mayCorrespond && !written.contains(target)) {
+                if (mayCorrespond && !choiceVariants(name).contains(target)) {
                     source.stream().filter(choice -> !target.contains(choice)).forEach(inDoubt::add);
                 }
             }

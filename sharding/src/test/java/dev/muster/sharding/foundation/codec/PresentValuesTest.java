@@ -88,8 +88,8 @@ class PresentValuesTest {
     @Test
     void a_release_that_would_read_a_sent_uuid_as_text_cannot_serve_beside_its_sender() {
         assertThat(ProtocolConflicts.findBetween(
-                        List.of("Profile request Link(UUID id) -> Void"),
-                        List.of("Profile request Link(String id) -> Void")))
+                        List.of("Profile request Link(id: UUID) -> Void"),
+                        List.of("Profile request Link(id: String) -> Void")))
                 .anyMatch(conflict -> conflict.contains("is written as UUID and read as String"));
     }
 
