@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("real-time")
 class NewerValuesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration DEADLINE = Duration.ofSeconds(5);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
 
     @TempDir
@@ -70,8 +69,7 @@ class NewerValuesTest {
         static final class Visit extends Workflow<Visit, Bill> {
             Visit() {
                 step("pay", bill -> ask(Order.class, bill.order(), new Order.Pay()))
-                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents()))
-                        .within(DEADLINE);
+                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents()));
             }
         }
 
@@ -117,8 +115,7 @@ class NewerValuesTest {
         static final class Visit extends Workflow<Visit, Bill> {
             Visit() {
                 step("pay", bill -> ask(Order.class, bill.order(), new Order.Pay()))
-                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents() + paid.tip()))
-                        .within(DEADLINE);
+                        .keep((bill, paid) -> new Bill(bill.order(), paid.cents() + paid.tip()));
             }
         }
 
@@ -162,18 +159,10 @@ class NewerValuesTest {
 
                 await().atMost(PATIENCE).until(() -> updates.stream().anyMatch(NewerValuesTest::isUnreadable));
                 assertThat(updates).noneMatch(Update.Item.class::isInstance);
-                await().atMost(PATIENCE)
-                        .during(DEADLINE)
-                        .until(
-                                () -> visit.await(Old.Visit.status()).reason(),
-                                reason -> reason.contains(
-                                        "its reply waits for a node of the release that reads the component tip"));
+                // A step does not wait, because it could miss its deadline, or be compensated without its result.
+                assertThat(visit.await(Old.Visit.awaitResult()).plan().cents()).isEqualTo(100);
                 old.close();
-                assertThat(next.entity(New.Visit.class, visit.id())
-                                .await(New.Visit.awaitResult())
-                                .plan()
-                                .cents())
-                        .isEqualTo(107);
+
                 await().atMost(PATIENCE)
                         .until(
                                 () -> next.entity(New.Guest.class, guest).await(new New.Guest.Spent()),

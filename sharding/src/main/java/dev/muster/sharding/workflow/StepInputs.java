@@ -41,11 +41,6 @@ import org.slf4j.Logger;
 public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     private static final Logger LOG = OneLineLogger.of(Workflow.class);
 
-    private static final Duration RELEASE_RECHECK = Duration.ofSeconds(10);
-
-    /** Is stored as part of the reason, and suspends the step's deadline. */
-    private static final String AWAITS_RELEASE = "its reply waits for a node of the release that reads ";
-
     private final WorkflowContext<P> context;
     private final Transition<P> transition;
     private final MainRun<P> main;
@@ -121,9 +116,6 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         if (delay == null && isAdmittedByLimit()) {
             delay = WorkflowReminders.delayForLimitedCall(main, context.nowMillis());
             context.calls().onDeadlineExtended(progress);
-        }
-        if (delay == null && transition.activeRuns().stream().anyMatch(StepInputs::awaitsRelease)) {
-            delay = RELEASE_RECHECK;
         }
         if (delay != null) {
             return transition
@@ -388,11 +380,6 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             context.runAfterCommit(() -> context.stepResults().remove(key));
             return true;
         }
-        if (result.value() instanceof NewerReply reply) {
-            saga.onResultNotStored("the step has succeeded, but " + AWAITS_RELEASE + reply.component(), true);
-            context.runAfterCommit(() -> context.stepResults().remove(key));
-            return true;
-        }
         context.runAfterCommit(result::confirmWrite);
         if (progress.phase() == SagaPhase.RUNNING && result.isUnwritable()) {
             saga.onResultNotStored(unwritableResultReason(progress), true);
@@ -426,27 +413,6 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             throw new ReleaseMismatchException(
                     Saga.missingStepReason(main.progress().step()));
         }
-    }
-
-    /** A separate request stores that the step has succeeded, as in {@link #handlerForReply}. */
-    boolean postponeIfUsed(String tag, String component) {
-        StepRun<P> run = transition.findRun(tag);
-        StepDefinition<P, ?> step = run == null ? null : run.definition();
-        if (run == null || step == null || run.progress().phase() != SagaPhase.RUNNING || !step.hasKeepFunction()) {
-            return false;
-        }
-        if (!awaitsRelease(run)) {
-            context.stepResults().addIfAbsent(run.idempotencyKey(), Result.success(new NewerReply(component)));
-            context.calls().sendRetryToSelf();
-        }
-        return true;
-    }
-
-    /** Stands for a reply with a component that only a newer release can pass to {@code keep}. */
-    private record NewerReply(String component) {}
-
-    private static boolean awaitsRelease(StepRun<?> run) {
-        return run.progress().hasUnstoredResult() && run.progress().trouble().contains(AWAITS_RELEASE);
     }
 
     /**

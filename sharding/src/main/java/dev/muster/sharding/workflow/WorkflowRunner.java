@@ -359,11 +359,6 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     }
 
     @Override
-    public boolean postponeIfUsed(String tag, String component) {
-        return inputs().postponeIfUsed(tag, component);
-    }
-
-    @Override
     public Effect<Void> onRejected(String tag, @Nullable String code, String reason) {
         return inputs().onRejected(tag, code == null ? "" : code, reason);
     }

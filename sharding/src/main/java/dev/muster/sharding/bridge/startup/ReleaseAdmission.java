@@ -30,6 +30,7 @@ public final class ReleaseAdmission {
     private static final Logger LOG = OneLineLogger.of(ReleaseAdmission.class);
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(30);
 
+    private final ProtocolRegistry registry;
     private final Collection<TypeProtocol> protocols;
     private final StoredDataCheck storedData;
     private final OtherMembers otherMembers;
@@ -39,7 +40,8 @@ public final class ReleaseAdmission {
     public ReleaseAdmission(
             ActorSystem system, OtherMembers otherMembers, Supplier<StoreView> views, Predicate<String> deletesEvents) {
         this.deletesEvents = deletesEvents;
-        this.protocols = ProtocolRegistry.of(system).all();
+        this.registry = ProtocolRegistry.of(system);
+        this.protocols = registry.all();
         this.storedData = new StoredDataCheck(views, protocols);
         this.otherMembers = otherMembers;
     }
@@ -72,6 +74,9 @@ public final class ReleaseAdmission {
      *     misread what this one stores
      */
     public boolean checkAfterJoin(ReleaseContract contract, boolean keepRollback) {
+        protocols.stream()
+                .filter(type -> type.isEventSourced() && deletesEvents.test(type.name()))
+                .forEach(type -> registry.rollout(type.name()).narrowerReaders().onEventsDeleted());
         Set<String> memberHashes = otherMembers.hashes();
         Optional<DataRisk> exclusive = contract.findExclusiveRisk(protocols, memberHashes);
         if (exclusive.isPresent() && !memberHashes.isEmpty()) {

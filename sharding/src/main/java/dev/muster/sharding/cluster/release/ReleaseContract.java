@@ -329,13 +329,19 @@ public record ReleaseContract(
 
     private static List<EntitySchema> schemasIn(Stream<List<String>> releases, String typeName) {
         String prefix = typeName + " ";
-        return releases.map(lines -> schemaOf(typeName, lines.stream().filter(line -> line.startsWith(prefix)).toList(), line -> lines.contains(UNSTORED + line)))
+        return releases.map(lines -> schemaOf(
+                        typeName,
+                        lines.stream().filter(line -> line.startsWith(prefix)).toList(),
+                        line -> lines.contains(UNSTORED + line)))
                 .filter(schema -> !schema.lines().isEmpty())
                 .toList();
     }
 
     private static EntitySchema schemaOf(String typeName, List<String> lines, Predicate<String> isUnstored) {
-        return EntitySchema.of(typeName, lines, lines.stream().filter(isUnstored.negate()).toList(), List.of());
+        List<String> stored = lines.stream().filter(isUnstored.negate()).toList();
+        return stored.equals(lines) // An earlier version of Muster may have left out the marks.
+                ? EntitySchema.parse(lines).getOrDefault(typeName, EntitySchema.empty(typeName))
+                : EntitySchema.of(typeName, lines, stored, List.of());
     }
 
     /**
@@ -426,7 +432,9 @@ public record ReleaseContract(
         SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
         List<String> lines = new ArrayList<>(linesOf(schemasOf(protocols)));
         if (!lines.equals(next.get(protocolHash))) {
-            schemasOf(protocols).values().forEach(schema -> schema.unstoredLines().forEach(line -> lines.add(UNSTORED + line)));
+            schemasOf(protocols)
+                    .values()
+                    .forEach(schema -> schema.unstoredLines().forEach(line -> lines.add(UNSTORED + line)));
             lines.add(CHECKED_LINE);
         }
         next.put(protocolHash, List.copyOf(lines));

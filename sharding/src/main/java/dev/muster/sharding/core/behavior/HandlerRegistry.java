@@ -4,10 +4,8 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -200,14 +198,9 @@ public final class HandlerRegistry {
                         code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason, outcome));
     }
 
-    /** Throws {@link ReleaseMismatchException} if the application's code would get the reply to an outbox message. */
-    public void postponeReplyIfUsed(String tag, Object message, UnreadComponent newer) {
-        TaggedReplyHandler tagged = findTaggedHandler(tag);
-        String component = "the component " + newer.name() + " of " + newer.recordName();
-        if (tagged == null ? selectReplyHandler(message) != null : tagged.postponeIfUsed(tag, component)) {
-            throw new ReleaseMismatchException("the reply has a value in " + component
-                    + ", which only the release that is being rolled out reads");
-        }
+    /** Returns whether an {@code onReply} handler gets the reply to an outbox message. */
+    public boolean hasReplyHandler(String tag, Object message) {
+        return findTaggedHandler(tag) == null && selectReplyHandler(message) != null;
     }
 
     private @Nullable BiFunction<Object, @Nullable Object, Effect<?>> selectReplyHandler(Object message) {

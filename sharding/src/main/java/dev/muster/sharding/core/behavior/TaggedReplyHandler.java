@@ -35,9 +35,6 @@ public interface TaggedReplyHandler {
     @Nullable
     Supplier<Effect<?>> handlerForReply(String tag, @Nullable Object reply);
 
-    /** Notes that a reply has a newer release's component, and returns whether it must wait for that release. */
-    boolean postponeIfUsed(String tag, String component);
-
     /** Handles the receiver's rejection. */
     Effect<Void> onRejected(String tag, @Nullable String code, String reason);
 

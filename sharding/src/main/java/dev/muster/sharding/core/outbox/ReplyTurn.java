@@ -108,8 +108,9 @@ final class ReplyTurn extends Turn {
                         .findNewerInReply(message, decoded)
                         .orElse(null)
                 : null;
-        if (newer != null) {
-            instance.behavior().handlers().postponeReplyIfUsed(message.tag(), request, newer);
+        if (newer != null && instance.behavior().handlers().hasReplyHandler(message.tag(), request)) {
+            throw new ReleaseMismatchException("the reply has a value in the component " + newer.name() + " of "
+                    + newer.recordName() + ", which only the release that is being rolled out reads");
         }
         return instance.behavior().receiveReply(message.tag(), request, valueOf(reply));
     }

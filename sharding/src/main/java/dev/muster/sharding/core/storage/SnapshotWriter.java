@@ -261,8 +261,7 @@ final class SnapshotWriter {
     /** A member was admitted because it reads the snapshot that stands for the deleted events, but may not read the next. */
     private boolean mustKeepSnapshot() {
         return slot == SnapshotSlot.FIRST
-                && keptEvents() < Long.MAX_VALUE
-                && storage.type().rollout().narrowerReaders().mayLoseSnapshots();
+                && storage.type().rollout().narrowerReaders().mayLoseSnapshots(keptEvents() < Long.MAX_VALUE);
     }
 
     private boolean shouldReturnToFirstSlot() {

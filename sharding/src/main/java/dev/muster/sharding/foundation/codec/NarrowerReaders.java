@@ -24,6 +24,7 @@ public final class NarrowerReaders {
     private volatile Period current = new Period(List.of(), new AtomicInteger());
 
     private volatile boolean mayLoseSnapshots;
+    private volatile boolean hasDeletedEvents;
 
     /** The earlier periods that may have writes in flight. */
     @GuardedBy("this")
@@ -63,9 +64,14 @@ public final class NarrowerReaders {
         ended.removeIf(period -> period.writesInFlight().get() == 0);
     }
 
-    /** Returns whether a member may be unable to read a snapshot of this release. */
-    public boolean mayLoseSnapshots() {
-        return mayLoseSnapshots;
+    /** Notes that a release has deleted old events of the type, even if this one keeps them all. */
+    public void onEventsDeleted() {
+        hasDeletedEvents = true;
+    }
+
+    /** Returns whether a member may be unable to read a snapshot of this release that stands for deleted events. */
+    public boolean mayLoseSnapshots(boolean deletesEvents) {
+        return mayLoseSnapshots && (deletesEvents || hasDeletedEvents);
     }
 
     boolean isEmpty() {

@@ -51,13 +51,8 @@ final class ElementIdentity {
         if (variants.isEmpty()) {
             return value;
         }
-        // If the name is ambiguous, values are equal only if they are under every description. One that
-        // extends another does not count, because the shorter one may be stored.
+        // If the name is ambiguous, values are equal only if they are under every description.
         for (int index = 0; index < variants.size(); index++) {
-            Set<String> names = variants.get(index).keySet();
-            if (variants.stream().anyMatch(other -> other.size() < names.size() && names.containsAll(other.keySet()))) {
-                continue;
-            }
             for (Map.Entry<String, SchemaType> component : variants.get(index).entrySet()) {
                 if (value.hasNonNull(component.getKey())) {
                     parts.put(

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.schema;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -422,54 +423,45 @@ public final class EntitySchema {
         return storedTypes == null ? this : storedTypes;
     }
 
+    boolean knowsStoredTypes() {
+        return storedTypes != null;
+    }
+
     /**
-     * Returns this schema with the narrowest choice among namesakes, because the lines do not show which of them
-     * applies to a writer's value. It lacks each record that differs from a changed one only by the width of its
-     * components, and each constant that a changed enum or sealed type does not share with the writer's.
+     * Returns this schema as the reader of a writer's events or states. It lacks the namesakes that are not stored. The
+     * lines do not show which of the others applies to a value, so all of them lack the constants that one has gained.
      */
-    EntitySchema narrowedFor(EntitySchema writer) {
+    EntitySchema asReaderOf(EntitySchema writer) {
         List<String> stored = new ArrayList<>(lines);
         stored.removeAll(unstoredLines());
-        Set<List<String>> changed = stored.stream()
-                .filter(line -> !writer.lines.contains(line))
-                .map(EntitySchema::wordsIgnoringWidth)
-                .collect(Collectors.toSet());
-        List<String> kept = stored.stream()
-                .filter(line -> !writer.lines.contains(line) || !changed.contains(wordsIgnoringWidth(line)))
-                .toList();
-        EntitySchema narrowed = parse(kept).getOrDefault(typeName, empty(typeName));
-        narrowed.choiceVariants.forEach((name, variants) -> {
-            Set<String> inDoubt = writer.findChoicesInDoubt(name, variants);
+        EntitySchema reader = knowsStoredTypes()
+                ? of(typeName, stored, stored, List.of())
+                : parse(stored).getOrDefault(typeName, this);
+        reader.choiceVariants.forEach((name, variants) -> {
+            Set<String> gained = writer.findGainedChoices(name, variants);
             variants.replaceAll(variant -> variant.stream()
-                    .filter(choice -> !inDoubt.contains(choice))
+                    .filter(choice -> !gained.contains(choice))
                     .collect(Collectors.toCollection(TreeSet::new)));
         });
-        return narrowed;
+        return reader;
     }
 
-    /** A variant that this writer lacks may correspond to one that the reader lacks, or else to one that it narrows. */
-    private Set<String> findChoicesInDoubt(String name, List<SortedSet<String>> read) {
-        List<SortedSet<String>> written = storedTypes().choiceVariants(name);
-        Set<String> inDoubt = new HashSet<>();
-        boolean hasChangedSource = !read.containsAll(written);
+    /** Compares each changed variant of a reader's enum or sealed type with the closest changed one of this schema. */
+    private Set<String> findGainedChoices(String name, List<SortedSet<String>> read) {
+        Set<String> gained = new HashSet<>();
         for (SortedSet<String> target : read) {
-            for (SortedSet<String> source : written) {
-                boolean mayCorrespond = hasChangedSource
-                        ? !read.contains(source) && !Collections.disjoint(source, target)
-                        : source.containsAll(target);
-                if (mayCorrespond && !choiceVariants(name).contains(target)) {
-                    source.stream().filter(choice -> !target.contains(choice)).forEach(inDoubt::add);
-                }
-            }
+            choiceVariants(name).stream()
+                    .filter(source ->
+                            !read.contains(source) && !choiceVariants(name).contains(target))
+                    .filter(source -> !Collections.disjoint(source, target))
+                    .min(Comparator.comparingLong(source -> source.size()
+                            - 2 * source.stream().filter(target::contains).count()))
+                    .filter(storedTypes().choiceVariants(name)::contains)
+                    .ifPresent(source -> source.stream()
+                            .filter(choice -> !target.contains(choice))
+                            .forEach(gained::add));
         }
-        return inDoubt;
-    }
-
-    private static List<String> wordsIgnoringWidth(String line) {
-        return Stream.of(line.split("[^\\p{javaJavaIdentifierPart}]+"))
-                .map(ScalarTypes::unbox)
-                .map(word -> ScalarTypes.isNumber(word) ? "" : word.replaceFirst("^(Sorted)?Set$", "List"))
-                .toList();
+        return gained;
     }
 
     /** Returns the lines of the types that share their name with another, and that stored data cannot contain. */

@@ -581,7 +581,8 @@ public final class SchemaComparison {
             SchemaType written,
             SchemaType read,
             BiConsumer<T, T> compare) {
-        List<T> sources = variants.apply(typesInValue.apply(writer), written.name());
+        List<T> sources =
+                variants.apply(reader.knowsStoredTypes() ? typesInValue.apply(writer) : writer, written.name());
         List<T> targets = variants.apply(typesInValue.apply(reader), read.name());
         List<T> removed = new ArrayList<>(sources);
         removed.removeAll(variants.apply(reader, read.name()));

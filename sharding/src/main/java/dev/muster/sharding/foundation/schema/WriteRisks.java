@@ -18,7 +18,7 @@ public final class WriteRisks {
 
     public WriteRisks(EntitySchema writer, EntitySchema reader) {
         this.writer = writer;
-        this.reader = reader.narrowedFor(writer);
+        this.reader = reader.asReaderOf(writer);
         this.risks = SchemaComparison.findRisks(writer, this.reader);
     }
 

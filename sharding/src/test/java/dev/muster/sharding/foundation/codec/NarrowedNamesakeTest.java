@@ -9,9 +9,10 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A member's release has this release's types and a namesake of one, and does not tell which of the two it stores. */
+/** A member's release has two types with the same simple name. */
 class NarrowedNamesakeTest {
     private static final TypeProtocol PROTOCOL = TestProtocols.of(EntityType.of(Cart.class, Cart::new));
 
@@ -36,16 +37,18 @@ class NarrowedNamesakeTest {
     }
 
     @Test
-    void holds_back_only_the_values_that_a_narrower_namesake_cannot_hold() {
+    void holds_back_the_values_that_only_an_unstored_namesake_can_hold() {
         requireHeldBack("Long", "int", new Line(5_000_000_000L, Size.SMALL));
         requireHeldBack("Long", "long", new Line(null, Size.SMALL));
         requireHeldBack(", LARGE", "", new Line(1L, Size.LARGE));
     }
 
     @Test
-    void ignores_an_unrelated_namesake() {
-        assertThatCode(() -> store("Long", "String", new Line(1L, Size.LARGE))).doesNotThrowAnyException();
-        assertThatCode(() -> store("LARGE", "WIDE", new Line(1L, Size.LARGE))).doesNotThrowAnyException();
+    void a_narrower_namesake_that_is_only_new_holds_nothing_back() {
+        assertThatCode(() -> store("Long", "int", false, new Line(5_000_000_000L, Size.LARGE)))
+                .doesNotThrowAnyException();
+        assertThatCode(() -> store(", LARGE", "", false, new Line(1L, Size.LARGE)))
+                .doesNotThrowAnyException();
     }
 
     @Test
@@ -67,18 +70,23 @@ class NarrowedNamesakeTest {
     }
 
     private static void requireHeldBack(String text, String inNamesake, Line line) {
-        store(text, inNamesake, new Line(1L, Size.SMALL));
-        assertThatThrownBy(() -> store(text, inNamesake, line)).isInstanceOf(ReleaseMismatchException.class);
+        store(text, inNamesake, true, new Line(1L, Size.SMALL));
+        assertThatThrownBy(() -> store(text, inNamesake, true, line)).isInstanceOf(ReleaseMismatchException.class);
     }
 
-    private static void store(String text, String inNamesake, Line line) {
-        List<String> lines = new ArrayList<>(PROTOCOL.schema().lines());
-        PROTOCOL.schema().lines().stream()
-                .filter(own -> own.contains(text) && !own.contains("state"))
-                .forEach(own -> lines.add(own.replace(text, inNamesake)));
+    /** @param replacesOwn whether the member stores the namesake instead of this release's type, or both */
+    private static void store(String text, String inNamesake, boolean replacesOwn, Line line) {
+        List<String> own = PROTOCOL.schema().lines();
+        List<String> changed = own.stream()
+                .map(it -> it.contains("state") ? it : it.replace(text, inNamesake))
+                .toList();
+        List<String> all =
+                Stream.concat(own.stream(), changed.stream()).distinct().toList();
         RolloutGuard guard = new RolloutGuard();
         guard.narrowerReaders()
-                .update(PROTOCOL.schema(), List.of(EntitySchema.parse(lines).get("Cart")));
+                .update(
+                        PROTOCOL.schema(),
+                        List.of(EntitySchema.of("Cart", all, replacesOwn ? changed : all, List.of())));
         var unused = guard.encodeEvent(PROTOCOL, new Cart.Added(line));
     }
 }
