@@ -7,6 +7,7 @@ import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import java.util.List;
 import java.util.Objects;
@@ -258,10 +259,15 @@ final class SnapshotWriter {
                 cause -> LOG.debug("[{}] failed to delete old snapshots: [{}]", label(), cause.toString()));
     }
 
-    /** A member was admitted because it reads the snapshot that stands for the deleted events, but may not read the next. */
+    /**
+     * The first slot stands for the deleted events. A member may be unable to read its next snapshot, and can never use
+     * a partial one.
+     */
     private boolean mustKeepSnapshot() {
+        RolloutGuard rollout = storage.type().rollout();
         return slot == SnapshotSlot.FIRST
-                && storage.type().rollout().narrowerReaders().mayLoseSnapshots(keptEvents() < Long.MAX_VALUE);
+                && (keptEvents() < Long.MAX_VALUE || rollout.narrowerReaders().hasDeletedEvents())
+                && (rollout.narrowerReaders().mayLoseSnapshots() || (hasIgnoredValues && rollout.isInProgress()));
     }
 
     private boolean shouldReturnToFirstSlot() {

@@ -69,9 +69,13 @@ public final class NarrowerReaders {
         hasDeletedEvents = true;
     }
 
-    /** Returns whether a member may be unable to read a snapshot of this release that stands for deleted events. */
-    public boolean mayLoseSnapshots(boolean deletesEvents) {
-        return mayLoseSnapshots && (deletesEvents || hasDeletedEvents);
+    public boolean hasDeletedEvents() {
+        return hasDeletedEvents;
+    }
+
+    /** Returns whether a member may be unable to read a snapshot of this release. */
+    public boolean mayLoseSnapshots() {
+        return mayLoseSnapshots;
     }
 
     boolean isEmpty() {

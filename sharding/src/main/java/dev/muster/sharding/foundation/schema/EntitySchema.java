@@ -455,7 +455,10 @@ public final class EntitySchema {
                             !read.contains(source) && !choiceVariants(name).contains(target))
                     .filter(source -> !Collections.disjoint(source, target))
                     .min(Comparator.comparingLong(source -> source.size()
-                            - 2 * source.stream().filter(target::contains).count()))
+                            - 2
+                                    * source.stream()
+                                            .filter(choice -> target.contains(choice))
+                                            .count()))
                     .filter(storedTypes().choiceVariants(name)::contains)
                     .ifPresent(source -> source.stream()
                             .filter(choice -> !target.contains(choice))
