@@ -109,9 +109,9 @@ final class ChangeDetector extends DelegatingDeserializer {
         }
         JsonNode again = encode(decoded, decoded);
         if (stored.isNumber() && again.isNumber()) {
-            return isFinite(stored) && isFinite(again)
-                    ? stored.decimalValue().compareTo(again.decimalValue()) == 0
-                            || new BigDecimal(stored.asText()).compareTo(new BigDecimal(again.asText())) == 0
+            return (isFinite(stored) && isFinite(again))
+                    ? (stored.decimalValue().compareTo(again.decimalValue()) == 0
+                            || new BigDecimal(stored.asText()).compareTo(new BigDecimal(again.asText())) == 0)
                     : stored.asText().equals(again.asText());
         }
         return stored.equals(again)

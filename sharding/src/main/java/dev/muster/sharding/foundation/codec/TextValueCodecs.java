@@ -64,11 +64,7 @@ public final class TextValueCodecs {
             usingToString(Currency.class, Currency::getInstance),
             new TextFormat<>(Locale.class, TextValueCodecs::toLanguageTag, TextValueCodecs::parseLanguageTag));
 
-    private record TextFormat<T>(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {
-        String format(Object value) {
-            return formatter.apply(type.cast(value));
-        }
-    }
+    private record TextFormat<T>(Class<T> type, Function<T, String> formatter, Function<String, T> parser) {}
 
     private TextValueCodecs() {}
 

@@ -163,7 +163,8 @@ final class DrawnHistory implements AutoCloseable {
         String key = (random.nextInt(4) == 0 ? "i" : "b") + ++lastKey;
         Object object = caller.values().toObject(root, DrawnValue.draw(root, random));
         Object value = caller.values().fromObject(root, object);
-        trace.append("\n    write " + key + (caller == running.compiled ? " " : " from the other release ") + object);
+        trace.append(
+                "\n    write " + key + (caller.equals(running.compiled) ? " " : " from the other release ") + object);
         Object request = storage == Storage.WORKFLOW
                 ? caller.newRequest("start", object)
                 : caller.newRequest("Add", key, object);
@@ -281,7 +282,7 @@ final class DrawnHistory implements AutoCloseable {
             }
         } else {
             require(
-                    written instanceof Leaf before && read instanceof Leaf after
+                    (written instanceof Leaf before && read instanceof Leaf after)
                             ? before.text().equals(after.text())
                             : written == read,
                     where + " is " + read + " instead of " + written);
