@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -61,9 +62,6 @@ public record ReleaseContract(
     /** Ends the lines of a joined release, unless its version of Muster accepts undeclared replacements. */
     private static final String CHECKED_LINE = "replacements-checked";
 
-    /** Precedes the copy of a protocol line that describes no stored data. */
-    private static final String UNSTORED = "/ ";
-
     public ReleaseContract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
         steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
@@ -87,7 +85,7 @@ public record ReleaseContract(
      * @param releases the application's releases in the order in which they first became the contract's, each as its
      *     checksum and that of this type
      * @param newerComponents the names of the stored components that the contract's release lacks and must keep
-     * @param unstoredLines those of the current lines that describe only a namesake of a stored type, as far as known
+     * @param namesakeMarks the {@linkplain EntitySchema#namesakeMarks marks} of the current lines, as far as they are known
      */
     public record TypeContract(
             List<String> currentLines,
@@ -96,7 +94,7 @@ public record ReleaseContract(
             boolean hasOtherRelease,
             SortedSet<String> newerComponents,
             List<String> releases,
-            List<String> unstoredLines) {
+            List<String> namesakeMarks) {
         private static final int MAX_RELEASES = 100;
 
         public TypeContract {
@@ -104,7 +102,7 @@ public record ReleaseContract(
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
             releases = List.copyOf(releases);
-            unstoredLines = List.copyOf(unstoredLines);
+            namesakeMarks = List.copyOf(namesakeMarks);
             newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
@@ -121,12 +119,12 @@ public record ReleaseContract(
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
             return new TypeContract(
-                    currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, unstoredLines);
+                    currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, namesakeMarks);
         }
 
         TypeContract withOtherRelease() {
             return new TypeContract(
-                    currentLines, legacyLines, abortedLines, true, newerComponents, releases, unstoredLines);
+                    currentLines, legacyLines, abortedLines, true, newerComponents, releases, namesakeMarks);
         }
 
         /** Notes a release of the application in which the type has its current schema. */
@@ -141,7 +139,7 @@ public record ReleaseContract(
                     hasOtherRelease,
                     newerComponents,
                     indexOf(checksum + ":.*") >= 0 ? releases : all,
-                    schema.unstoredLines());
+                    schema.namesakeMarks());
         }
 
         /** Forgets the place of a release that reads newer components again, so that it becomes the latest. */
@@ -158,7 +156,7 @@ public record ReleaseContract(
                             hasOtherRelease,
                             newerComponents,
                             others,
-                            unstoredLines);
+                            namesakeMarks);
         }
 
         /** Returns whether a release of the application has served before the latest one with the current schema. */
@@ -329,19 +327,12 @@ public record ReleaseContract(
 
     private static List<EntitySchema> schemasIn(Stream<List<String>> releases, String typeName) {
         String prefix = typeName + " ";
-        return releases.map(lines -> schemaOf(
+        return releases.map(lines -> EntitySchema.ofMarked(
                         typeName,
                         lines.stream().filter(line -> line.startsWith(prefix)).toList(),
-                        line -> lines.contains(UNSTORED + line)))
+                        lines))
                 .filter(schema -> !schema.lines().isEmpty())
                 .toList();
-    }
-
-    private static EntitySchema schemaOf(String typeName, List<String> lines, Predicate<String> isUnstored) {
-        List<String> stored = lines.stream().filter(isUnstored.negate()).toList();
-        return stored.equals(lines) // An earlier version of Muster may have left out the marks.
-                ? EntitySchema.parse(lines).getOrDefault(typeName, EntitySchema.empty(typeName))
-                : EntitySchema.of(typeName, lines, stored, List.of());
     }
 
     /**
@@ -432,9 +423,7 @@ public record ReleaseContract(
         SortedMap<String, List<String>> next = new TreeMap<>(joinedReleases);
         List<String> lines = new ArrayList<>(linesOf(schemasOf(protocols)));
         if (!lines.equals(next.get(protocolHash))) {
-            schemasOf(protocols)
-                    .values()
-                    .forEach(schema -> schema.unstoredLines().forEach(line -> lines.add(UNSTORED + line)));
+            schemasOf(protocols).values().forEach(schema -> lines.addAll(schema.namesakeMarks()));
             lines.add(CHECKED_LINE);
         }
         next.put(protocolHash, List.copyOf(lines));
@@ -545,7 +534,7 @@ public record ReleaseContract(
      */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
-                .map(type -> schemaOf(typeName, type.currentLines(), type.unstoredLines()::contains));
+                .map(type -> EntitySchema.ofMarked(typeName, type.currentLines(), type.namesakeMarks()));
     }
 
     /**
@@ -558,7 +547,7 @@ public record ReleaseContract(
      *   <li>{@code ?} for a type that a release with a different schema has joined
      *   <li>{@code !} for a type and one of its newer components
      *   <li>{@code ^} for a type and one of its releases
-     *   <li>{@code /} for a current line that describes no stored data
+     *   <li>{@code /} and {@code //} for a namesake that is not stored, or only in legacy versions
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
@@ -569,7 +558,7 @@ public record ReleaseContract(
         for (Map.Entry<String, TypeContract> type : types.entrySet()) {
             TypeContract typeContract = type.getValue();
             typeContract.currentLines().forEach(line -> text.add("= " + line));
-            typeContract.unstoredLines().forEach(line -> text.add(UNSTORED + line));
+            text.addAll(typeContract.namesakeMarks());
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
             typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));
@@ -652,8 +641,8 @@ public record ReleaseContract(
                         typesWithOtherRelease.contains(name),
                         newerComponents.getOrDefault(name, new TreeSet<>()),
                         releases.getOrDefault(name, List.of()),
-                        lines.stream()
-                                .filter(line -> text.contains(UNSTORED + line))
+                        text.stream()
+                                .filter(line -> line.matches("(?s)/+ " + Pattern.quote(name) + " .*"))
                                 .toList())));
         return new ReleaseContract(types, steps, absentTypes, joinedReleases);
     }

@@ -260,14 +260,15 @@ final class SnapshotWriter {
     }
 
     /**
-     * The first slot stands for the deleted events. A member may be unable to read its next snapshot, and can never use
-     * a partial one.
+     * Once events are deleted, a member depends on the snapshot that it was admitted with. A partial snapshot would
+     * replace that in either slot, and a whole one may in the first.
      */
     private boolean mustKeepSnapshot() {
         RolloutGuard rollout = storage.type().rollout();
-        return slot == SnapshotSlot.FIRST
-                && (keptEvents() < Long.MAX_VALUE || rollout.narrowerReaders().hasDeletedEvents())
-                && (rollout.narrowerReaders().mayLoseSnapshots() || (hasIgnoredValues && rollout.isInProgress()));
+        boolean mayReplaceIt = (hasIgnoredValues && rollout.isInProgress())
+                || (slot == SnapshotSlot.FIRST && rollout.narrowerReaders().mayLoseSnapshots());
+        return mayReplaceIt
+                && (keptEvents() < Long.MAX_VALUE || rollout.narrowerReaders().hasDeletedEvents());
     }
 
     private boolean shouldReturnToFirstSlot() {

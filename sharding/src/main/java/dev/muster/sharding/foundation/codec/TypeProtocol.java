@@ -93,8 +93,13 @@ public final class TypeProtocol {
         states.requireAllVersionsReadable();
         TreeSet<String> comparable = new TreeSet<>(protocolLines);
         comparable.addAll(describer.comparableLines());
+        VersionedCodec stored = isEventSourced ? events : states;
         this.schema = EntitySchema.of(
-                name, comparable, (isEventSourced ? events : states).describeContents(), describer.declaredChanges());
+                name,
+                comparable,
+                stored.describeContents(true),
+                stored.describeContents(false),
+                describer.declaredChanges());
         this.snapshotSchema = isEventSourced
                 ? new SnapshotSchema(
                         schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
@@ -138,8 +143,8 @@ public final class TypeProtocol {
 
     /** Describes the events and the state, with their legacy versions and the types that they contain. */
     public List<String> describeStoredTypes() {
-        TreeSet<String> lines = new TreeSet<>(events.describeContents());
-        lines.addAll(states.describeContents());
+        TreeSet<String> lines = new TreeSet<>(events.describeContents(true));
+        lines.addAll(states.describeContents(true));
         protocolLines.stream()
                 .filter(line -> EntitySchema.subjectOf(line).matches("(earlier )?(event .*|state)"))
                 .forEach(lines::add);

@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,10 +89,14 @@ final class VersionedCodec {
         return new EncodedValue(name, encoding.apply(registered.encoder(), value));
     }
 
-    /** Returns the protocol lines of the types that the versions contain. */
-    List<String> describeContents() {
+    /** Returns the protocol lines of the types that all versions contain, or only the current ones. */
+    List<String> describeContents(boolean includesLegacy) {
         SchemaDescriber describer = new SchemaDescriber(entityTypeName);
         byName.forEach((name, version) -> {
+            String baseName = EntitySchema.stripVersion(name);
+            if (!includesLegacy && !name.equals(versionedName(baseName, currentVersions.getOrDefault(baseName, 0)))) {
+                return;
+            }
             String unused =
                     isForEvents() && Component.isRecordLike(version.type().getRawClass())
                             ? describer.describeComponents(version.type(), name)

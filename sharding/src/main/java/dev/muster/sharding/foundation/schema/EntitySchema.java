@@ -30,6 +30,8 @@ public final class EntitySchema {
             Pattern.DOTALL);
     private static final Pattern NAME_PATTERN = Pattern.compile(" (?<name>[^(\\[ ]+)(?<body>.*)", Pattern.DOTALL);
 
+    private static final String UNSTORED = "/ ";
+    private static final String LEGACY_ONLY = "// ";
     private static final Pattern VERSION_PATTERN = Pattern.compile("(@\\d+)?(.*)", Pattern.DOTALL);
 
     private final String typeName;
@@ -78,15 +80,33 @@ public final class EntitySchema {
      * Returns the schema of a release, with what its classes show beyond the protocol lines.
      *
      * @param storedTypeLines the lines of the types that stored data can contain
+     * @param currentTypeLines those of them that the current versions can contain
      */
     public static EntitySchema of(
             String typeName,
             Collection<String> lines,
             Collection<String> storedTypeLines,
+            Collection<String> currentTypeLines,
             List<DeclaredChange> changes) {
-        EntitySchema schema =
-                new EntitySchema(typeName, changes, parse(storedTypeLines).getOrDefault(typeName, empty(typeName)));
-        return parse(lines, name -> schema).getOrDefault(typeName, schema);
+        EntitySchema current = new EntitySchema(typeName).withLines(currentTypeLines);
+        EntitySchema stored = new EntitySchema(typeName, List.of(), current).withLines(storedTypeLines);
+        return new EntitySchema(typeName, changes, stored).withLines(lines);
+    }
+
+    /** Parses the lines of one type, with the {@link #namesakeMarks} that its release has published, if any. */
+    public static EntitySchema ofMarked(String typeName, List<String> lines, Collection<String> marks) {
+        List<String> stored =
+                lines.stream().filter(line -> !marks.contains(UNSTORED + line)).toList();
+        List<String> current = stored.stream()
+                .filter(line -> !marks.contains(LEGACY_ONLY + line))
+                .toList();
+        return current.equals(lines)
+                ? new EntitySchema(typeName).withLines(lines)
+                : of(typeName, lines, stored, current, List.of());
+    }
+
+    private EntitySchema withLines(Collection<String> added) {
+        return parse(added, name -> this).getOrDefault(typeName, this);
     }
 
     /** Parses protocol lines into one schema for each entity type, keyed by its name. */
@@ -428,14 +448,15 @@ public final class EntitySchema {
     }
 
     /**
-     * Returns this schema as the reader of a writer's events or states. It lacks the namesakes that are not stored. The
+     * Returns this schema as the reader of a writer's events or states. It lacks the namesakes that those cannot contain. The
      * lines do not show which of the others applies to a value, so all of them lack the constants that one has gained.
      */
-    EntitySchema asReaderOf(EntitySchema writer) {
+    EntitySchema asReaderOf(EntitySchema writer, boolean isCurrentVersion) {
         List<String> stored = new ArrayList<>(lines);
         stored.removeAll(unstoredLines());
+        stored.removeAll(isCurrentVersion ? storedTypes().unstoredLines() : List.of());
         EntitySchema reader = knowsStoredTypes()
-                ? of(typeName, stored, stored, List.of())
+                ? of(typeName, stored, stored, stored, List.of())
                 : parse(stored).getOrDefault(typeName, this);
         reader.choiceVariants.forEach((name, variants) -> {
             Set<String> gained = writer.findGainedChoices(name, variants);
@@ -467,8 +488,16 @@ public final class EntitySchema {
         return gained;
     }
 
-    /** Returns the lines of the types that share their name with another, and that stored data cannot contain. */
-    public List<String> unstoredLines() {
+    /** Returns a marked copy of the line of each namesake that is not stored, or only in legacy versions. */
+    public List<String> namesakeMarks() {
+        return Stream.concat(
+                        unstoredLines().stream().map(UNSTORED::concat),
+                        storedTypes().unstoredLines().stream().map(LEGACY_ONLY::concat))
+                .toList();
+    }
+
+    /** Returns the lines of the types that share their name with another, and that {@link #storedTypes} lacks. */
+    private List<String> unstoredLines() {
         return lines.stream()
                 .filter(line -> subjectOf(line).matches("(record|enum|family) .*")
                         && !storedTypes().lines.contains(line))

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.schema;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The risks in what one release writes while another must be able to read it.
@@ -14,12 +15,23 @@ import java.util.stream.Collectors;
 public final class WriteRisks {
     private final EntitySchema writer;
     private final EntitySchema reader;
+    private final EntitySchema legacyReader;
     private final List<DataRisk> risks;
 
     public WriteRisks(EntitySchema writer, EntitySchema reader) {
         this.writer = writer;
-        this.reader = reader.asReaderOf(writer);
-        this.risks = SchemaComparison.findRisks(writer, this.reader);
+        this.reader = reader.asReaderOf(writer, true);
+        this.legacyReader = reader.asReaderOf(writer, false);
+        this.risks = Stream.of(this.reader, legacyReader)
+                .flatMap(types -> SchemaComparison.findRisks(writer, types).stream()
+                        .filter(risk -> readerOf(risk.storedName()).equals(types)))
+                .toList();
+    }
+
+    private EntitySchema readerOf(String storedName) {
+        return reader.events().containsKey(storedName) || reader.states().containsKey(storedName)
+                ? reader
+                : legacyReader;
     }
 
     /** Returns whether the reader may lose any value that is stored under this name. */
@@ -40,7 +52,7 @@ public final class WriteRisks {
     /** Returns the checker for the values that are stored under this name. */
     public ReadabilityChecker checkerFor(String storedName) {
         return new ReadabilityChecker(
-                reader,
+                readerOf(storedName),
                 risks.stream()
                         .filter(risk -> risk.kind() == DataRisk.Kind.UNLIKELY
                                 && risk.storedName().equals(storedName))

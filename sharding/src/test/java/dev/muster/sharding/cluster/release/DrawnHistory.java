@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -63,6 +64,7 @@ final class DrawnHistory implements AutoCloseable {
 
     private final Map<String, Long> consumerOffsets = new HashMap<>();
     private final Set<String> givenUp = new HashSet<>();
+    private final List<Object> firstVersionValues = new ArrayList<>();
     private Release settled;
     private Release running;
     private Release other;
@@ -119,6 +121,10 @@ final class DrawnHistory implements AutoCloseable {
             count("refused release");
             return false;
         }
+        if (!canUpcast(next.compiled)) {
+            count("incomplete upcast");
+            return false;
+        }
         count(change);
         newestServed = Math.max(newestServed, next.index);
         givenUp.addAll(next.compiled.edition().removed());
@@ -136,6 +142,19 @@ final class DrawnHistory implements AutoCloseable {
         }
         work();
         return true;
+    }
+
+    /** An upcast is the application's code, which has to convert a stored choice that a later release removes. */
+    private boolean canUpcast(Compiled release) {
+        try {
+            if (release.edition().legacy() != null) {
+                firstVersionValues.forEach(
+                        value -> release.values().toObject(release.edition().root(), value));
+            }
+            return true;
+        } catch (NoSuchElementException removedChoice) {
+            return false;
+        }
     }
 
     private void run(Release release, Release beside) {
@@ -183,6 +202,9 @@ final class DrawnHistory implements AutoCloseable {
                 storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request,
                 storage == Storage.WORKFLOW ? 0 : 1);
         acknowledged.put(key, valueOf(received));
+        if (running.compiled.edition().legacy() == null) {
+            firstVersionValues.add(acknowledged.get(key));
+        }
         requireSame(value, acknowledged.get(key), Reader.HANDLER, key + " in the handler");
     }
 

@@ -37,7 +37,7 @@ class NarrowedNamesakeTest {
     }
 
     @Test
-    void holds_back_the_values_that_only_an_unstored_namesake_can_hold() {
+    void holds_back_the_values_that_only_a_legacy_namesake_can_hold() {
         requireHeldBack("Long", "int", new Line(5_000_000_000L, Size.SMALL));
         requireHeldBack("Long", "long", new Line(null, Size.SMALL));
         requireHeldBack(", LARGE", "", new Line(1L, Size.LARGE));
@@ -86,7 +86,7 @@ class NarrowedNamesakeTest {
         guard.narrowerReaders()
                 .update(
                         PROTOCOL.schema(),
-                        List.of(EntitySchema.of("Cart", all, replacesOwn ? changed : all, List.of())));
+                        List.of(EntitySchema.of("Cart", all, all, replacesOwn ? changed : all, List.of())));
         var unused = guard.encodeEvent(PROTOCOL, new Cart.Added(line));
     }
 }

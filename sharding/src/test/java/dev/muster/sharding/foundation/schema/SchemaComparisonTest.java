@@ -66,7 +66,7 @@ class SchemaComparisonTest {
                         "event Paid(net: Net, fee: Fee)", "record Net()", "record Fee(cents: long)", "state long")
                 .lines();
         Function<List<DeclaredChange>, List<DataRisk>> risks =
-                changes -> SchemaComparison.findRisks(writer, EntitySchema.of("Purse", lines, lines, changes));
+                changes -> SchemaComparison.findRisks(writer, EntitySchema.of("Purse", lines, lines, lines, changes));
 
         assertThat(risks.apply(List.of()))
                 .extracting(DataRisk::replacement)
@@ -84,6 +84,7 @@ class SchemaComparisonTest {
                 "Purse",
                 schema("event Joined(email: String)", "event Left(email: String)", "state long")
                         .lines(),
+                List.of(),
                 List.of(),
                 List.of(new DeclaredChange("Joined", Set.of("email"), Set.of(), Set.of("email"))));
 
