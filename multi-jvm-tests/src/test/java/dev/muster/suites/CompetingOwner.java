@@ -73,6 +73,13 @@ final class CompetingOwner {
         return score;
     }
 
+    /** Restarts this owner, whose state may be stale, and returns what it recovers. */
+    static List<Ledger.Line> recoverLines(Node host, String entity) {
+        stop(host);
+        start(host);
+        return LedgerRequests.lines(rival, entity);
+    }
+
     /** Returns the sequence numbers of the first {@code count} events in the journal. */
     static List<Long> sequenceNumbers(int count) throws Exception {
         return new ArrayList<>(rival.eventsOf(Ledger.class)

@@ -38,7 +38,7 @@ class TwoOwnersIT {
         CompetingOwner.Score second = scoreOf(cluster.node("n2")).join();
         CompetingOwner.Score first = running.join();
 
-        List<Ledger.Line> lines = cluster.node("n1").call(node -> LedgerRequests.lines(node, ID));
+        List<Ledger.Line> lines = cluster.node("n1").call(node -> CompetingOwner.recoverLines(node, ID));
         cluster.note("n1 " + sizes(first) + ", n2 " + sizes(second));
         requireStored("n1", first, lines);
         requireStored("n2", second, lines);
