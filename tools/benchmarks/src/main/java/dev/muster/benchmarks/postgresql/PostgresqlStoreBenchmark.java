@@ -3,6 +3,7 @@ package dev.muster.benchmarks.postgresql;
 import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The {@code postgresql} case. Compares Muster's fenced writes, through the store and through entities, with one
@@ -33,7 +35,7 @@ public final class PostgresqlStoreBenchmark {
     private final int warmUps;
     private final int seconds;
     private final List<Integer> entityCounts;
-    private final List<String> musterSubjects;
+    private final List<BuildVariant> musterSubjects;
     private final List<SubjectProcess> subjects = new ArrayList<>();
 
     private PostgresqlStoreBenchmark(BenchOptions options, ResultSheet sheet) {
@@ -43,9 +45,7 @@ public final class PostgresqlStoreBenchmark {
         this.seconds = options.intValue("seconds", new Defaults("5", "1"), 1000);
         // The larger load runs first, because it warms up the JVMs much sooner.
         this.entityCounts = options.intValues("entities", Defaults.always("1000,1"), 1_000_000);
-        this.musterSubjects = options.choices("subjects", Defaults.always("journal,entity"), MUSTER_SUBJECTS).stream()
-                .distinct()
-                .toList();
+        this.musterSubjects = BuildVariant.fromOptions(options, Defaults.always("journal,entity"), MUSTER_SUBJECTS);
     }
 
     public static void run(BenchOptions options, ResultSheet sheet) throws IOException, InterruptedException {
@@ -62,10 +62,10 @@ public final class PostgresqlStoreBenchmark {
 
     private void measure(BenchPostgresqlServer server) throws IOException, InterruptedException {
         try {
-            for (String name : musterSubjects) {
-                startSubject(name, server);
+            for (BuildVariant variant : musterSubjects) {
+                startSubject(variant, server);
             }
-            startSubject(BASELINE, server);
+            startSubject(BuildVariant.ofThisCheckout(BASELINE), server);
             for (int entities : entityCounts) {
                 measureWrites(server, entities);
             }
@@ -75,14 +75,13 @@ public final class PostgresqlStoreBenchmark {
         }
     }
 
-    private void startSubject(String name, BenchPostgresqlServer server) throws IOException, InterruptedException {
+    private void startSubject(BuildVariant variant, BenchPostgresqlServer server)
+            throws IOException, InterruptedException {
         String url = server.createDatabase();
-        BenchProcess child = BenchProcess.startAndAwaitReady(
-                name,
-                WriterNode.class,
-                BenchCluster.JVM_FLAGS,
-                NamedValues.empty().with("subject", name));
-        subjects.add(new SubjectProcess(name, url, child));
+        BenchProcess child = variant.start(
+                WriterNode.class, BenchCluster.JVM_FLAGS, NamedValues.empty().with("subject", variant.subject()));
+        subjects.add(new SubjectProcess(variant.label(), url, child));
+        child.awaitReady();
         child.ask("connect", BenchStore.postgresql(url), COMMAND_TIMEOUT);
     }
 
@@ -96,12 +95,16 @@ public final class PostgresqlStoreBenchmark {
                 results.put(subject.name, runRound(server, subject, entities));
             }
             if (round >= 0) {
-                for (String name : musterSubjects) {
-                    results.forEach((measured, result) -> {
-                        if (measured.equals(name) || measured.equals(BASELINE)) {
-                            addFigures(load + ", " + name, measured.equals(name) ? "muster" : BASELINE, result);
-                        }
-                    });
+                for (BuildVariant variant : musterSubjects) {
+                    String cell = load + ", " + variant.subject();
+                    boolean isThisCheckout = variant.label().equals(variant.subject());
+                    addFigures(
+                            cell,
+                            isThisCheckout ? "muster" : variant.label(),
+                            Objects.requireNonNull(results.get(variant.label())));
+                    if (isThisCheckout) {
+                        addFigures(cell, BASELINE, Objects.requireNonNull(results.get(BASELINE)));
+                    }
                 }
             }
         }
