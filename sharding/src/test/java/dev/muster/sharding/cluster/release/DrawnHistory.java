@@ -51,6 +51,7 @@ final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
 
     private final RandomGenerator random;
+    private final RandomGenerator consumerLag;
     private final Storage storage;
     private final List<Release> releases = new ArrayList<>();
     private final MemoryContractStore contracts = new MemoryContractStore();
@@ -74,6 +75,7 @@ final class DrawnHistory implements AutoCloseable {
 
     DrawnHistory(Storage storage, List<Compiled> lineage, long seed, Map<String, Integer> counts) {
         this.random = new SplittableRandom(seed);
+        this.consumerLag = new SplittableRandom(~seed);
         this.storage = storage;
         this.counts = counts;
         lineage.forEach(compiled -> releases.add(new Release(releases.size(), compiled)));
@@ -173,7 +175,9 @@ final class DrawnHistory implements AutoCloseable {
                 read(List.copyOf(acknowledged.keySet()).get(random.nextInt(acknowledged.size())));
             }
         }
-        consume();
+        if (consumerLag.nextBoolean()) { // Otherwise it may get these events on another release.
+            consume();
+        }
     }
 
     /** Sends a request from a caller that may run the other release. */
