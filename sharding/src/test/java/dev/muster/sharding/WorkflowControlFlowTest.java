@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests conditions, jumps, choices, loops and the transitions that follow a failure. */
@@ -79,33 +80,25 @@ class WorkflowControlFlowTest {
         assertThat(bank.keys).hasSize(3).containsOnly(bank.keys.get(0));
     }
 
-    @Test
-    void a_signal_does_not_bypass_a_condition_that_has_failed() {
+    @ParameterizedTest
+    @CsvSource({"true,false", "false,false", "true,true", "false,true"})
+    void a_signal_that_arrives_while_the_condition_throws_counts_only_if_the_condition_holds(
+            boolean holds, boolean restarts) {
         Harness flow = new Harness(w -> w.waitFor("note", Note.class)
-                .when(plan -> isNewRelease.get()
-                        ? plan.text().equals("needed")
-                        : Scripted.<Boolean, RuntimeException>raise(new LinkageError()))
+                .when(plan ->
+                        isNewRelease.get() ? holds : Scripted.<Boolean, RuntimeException>raise(new LinkageError()))
                 .keep((plan, note) -> plan.plus(note.text())));
-        flow.kit.ask(new Note("unwanted"));
-
-        isNewRelease.set(true);
-        flow.kit.advance(ofSeconds(1));
-
-        assertThat(flow.position()).isEqualTo("DONE");
-        assertThat(flow.text()).isEmpty();
-    }
-
-    @Test
-    void a_signal_that_arrived_while_the_condition_failed_is_used_once_it_holds() {
-        Harness flow = new Harness(w -> w.waitFor("note", Note.class)
-                .when(plan -> isNewRelease.get() || Scripted.<Boolean, RuntimeException>raise(new LinkageError())));
-        flow.kit.ask(new Note(""));
+        flow.kit.ask(new Note("kept"));
         assertThat(flow.position()).isEqualTo("STUCK note");
 
         isNewRelease.set(true);
+        if (restarts) {
+            flow.kit.restart();
+        }
         flow.kit.advance(ofSeconds(1));
 
         assertThat(flow.position()).isEqualTo("DONE");
+        assertThat(flow.text()).isEqualTo(holds ? "kept" : "");
     }
 
     @Test

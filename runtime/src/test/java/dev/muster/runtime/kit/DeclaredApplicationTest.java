@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.Tally;
 import dev.muster.runtime.node.BuilderAccess;
 import java.io.IOException;
 import java.net.URL;
@@ -43,6 +44,17 @@ class DeclaredApplicationTest {
 
         assertThat(config.getInt("muster.shards")).isEqualTo(8);
         assertThat(config.getInt("muster.weight")).isEqualTo(3);
+    }
+
+    @Test
+    void the_simulation_treats_the_exposed_queries_as_reads() {
+        Node.Builder node = Node.named("shop")
+                .entity(Tally.class, Tally::new)
+                .api(api -> api.exposeQueries(Tally.class, Tally.Get.class));
+
+        DeclaredApplication application = new DeclaredApplication(BuilderAccess.declarationsOf(node));
+
+        assertThat(application.queriesOf("Tally")).containsExactly("Get");
     }
 
     private Config readWith(String applicationConf, Map<String, ?> builderSettings) throws IOException {

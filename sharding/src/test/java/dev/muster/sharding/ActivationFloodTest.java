@@ -1,11 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.EvictionOrder;
-import dev.muster.sharding.Request;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +45,7 @@ class ActivationFloodTest {
 
     @Test
     void entities_are_evicted_as_fast_as_they_recover() {
-        try (ApplicationKit app = start(EvictionOrder.LEAST_RECENTLY_USED)) {
+        try (ClusterKit app = start(EvictionOrder.LEAST_RECENTLY_USED)) {
             flood(app);
 
             assertThat(active).hasSizeLessThanOrEqualTo(2 * 3 * CAPACITY);
@@ -58,7 +54,7 @@ class ActivationFloodTest {
 
     @Test
     void recovering_entities_do_not_evict_one_that_is_used_frequently() {
-        try (ApplicationKit app = start(EvictionOrder.LEAST_FREQUENTLY_USED)) {
+        try (ClusterKit app = start(EvictionOrder.LEAST_FREQUENTLY_USED)) {
             for (int i = 0; i < 20; i++) {
                 app.await(app.entity(Page.class, "home").ask(new Page.Get()));
             }
@@ -69,13 +65,13 @@ class ActivationFloodTest {
         }
     }
 
-    private ApplicationKit start(EvictionOrder order) {
+    private ClusterKit start(EvictionOrder order) {
         EntitySettings settings =
                 EntitySettings.defaults().withCapacity(CAPACITY).withEvictionOrder(order);
-        return ApplicationKit.of(Node.named("site").entity(Page.class, () -> new Page(active), settings), 1);
+        return ClusterKit.of(ClusterKit.application().entity(Page.class, () -> new Page(active), settings), 1);
     }
 
-    private static void flood(ApplicationKit app) {
+    private static void flood(ClusterKit app) {
         app.await(CompletableFuture.allOf(IntStream.range(0, 500)
                 .mapToObj(id ->
                         app.entity(Page.class, "p" + id).ask(new Page.Get()).toCompletableFuture())

@@ -1,14 +1,8 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Entity;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestForgotten;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,36 +15,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 class KeyRetentionTest {
     private static final int MAX_REPLIES = 3;
 
-    private final ApplicationKit kit = ApplicationKit.of(
-            Node.named("keys")
+    private final ClusterKit kit = ClusterKit.of(
+            ClusterKit.application()
                     .settings(Map.of("muster.once.most", MAX_REPLIES))
-                    .entity(
-                            Journal.class,
-                            Journal::new,
-                            EntitySettings.defaults().withSnapshotEvery(2))
+                    .entity(Purse.class, Purse::new, EntitySettings.defaults().withSnapshotEvery(2))
                     .entity(Register.class, Register::new),
             1);
 
     private final Instant firstTried = kit.now();
-
-    static final class Journal extends EventSourcedEntity<Journal, Long, Journal.Added> {
-        record Add() implements Request<Journal, Long> {}
-
-        record Erase() implements Request<Journal, Void> {}
-
-        record Added() {}
-
-        Journal() {
-            super(0L);
-            on(Journal.Add.class, add -> persist(new Added()).thenReply(count -> count));
-            on(Journal.Erase.class, erase -> forget().thenDone());
-        }
-
-        @Override
-        protected Long apply(Long count, Added event) {
-            return count + 1;
-        }
-    }
 
     static final class Register extends DurableEntity<Register, Long> {
         record Add() implements Request<Register, Long> {}
@@ -59,28 +31,28 @@ class KeyRetentionTest {
 
         Register() {
             super(0L);
-            on(Register.Add.class, add -> save(state() + 1).thenReply(count -> count));
-            on(Register.Erase.class, erase -> forget().thenDone());
+            on(Add.class, add -> save(state() + 1).thenReply(count -> count));
+            on(Erase.class, erase -> forget().thenDone());
         }
     }
 
     record Kind<E extends Entity<E>>(Class<E> type, Request<E, Long> add, Request<E, Void> erase) {
-        long add(ApplicationKit kit) {
+        long add(ClusterKit kit) {
             return kit.entity(type, "id").await(add);
         }
 
-        long addOnce(ApplicationKit kit, String key, Instant firstTried) {
+        long addOnce(ClusterKit kit, String key, Instant firstTried) {
             return kit.entity(type, "id").once(key, firstTried).await(add);
         }
 
-        void erase(ApplicationKit kit) {
+        void erase(ClusterKit kit) {
             kit.entity(type, "id").await(erase);
         }
     }
 
     static List<Kind<?>> kinds() {
         return List.of(
-                new Kind<>(Journal.class, new Journal.Add(), new Journal.Erase()),
+                new Kind<>(Purse.class, new Purse.Deposit(1), new Purse.Burn()),
                 new Kind<>(Register.class, new Register.Add(), new Register.Erase()));
     }
 

@@ -1,18 +1,13 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus.Phase;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** The smallest cases of the bugs that {@link GeneratedGraphsTest} has found. */
+/** The smallest cases of the bugs that {@code GeneratedGraphsTest} has found. */
 class FoundByGraphGeneratorTest {
     public record Plan(int count) {}
 
@@ -24,14 +19,6 @@ class FoundByGraphGeneratorTest {
                 step("try", plan -> pause(Duration.ofDays(30)));
             }
             waitFor("subscription", Subscribe.class);
-        }
-    }
-
-    public static final class Expense extends Workflow<Expense, Plan> {
-        public record Approve() implements Request<Expense, Void> {}
-
-        Expense(Predicate<Plan> needsApproval) {
-            waitFor("approval", Approve.class).when(needsApproval).keep((plan, approve) -> new Plan(1));
         }
     }
 
@@ -56,28 +43,24 @@ class FoundByGraphGeneratorTest {
         }
     }
 
-    private static Node.Builder expenses(Predicate<Plan> needsApproval) {
-        return Node.named("shop").entity(Expense.class, () -> new Expense(needsApproval));
+    private static ClusterKit.Application rounds(boolean hasFanOut) {
+        return ClusterKit.application().entity(Rounds.class, () -> new Rounds(hasFanOut));
     }
 
-    private static Node.Builder rounds(boolean hasFanOut) {
-        return Node.named("shop").entity(Rounds.class, () -> new Rounds(hasFanOut));
+    private static ClusterKit.Application trials(boolean hasPause) {
+        return ClusterKit.application().entity(Trial.class, () -> new Trial(hasPause));
     }
 
-    private static Node.Builder trials(boolean hasPause) {
-        return Node.named("shop").entity(Trial.class, () -> new Trial(hasPause));
-    }
-
-    private static List<String> listStuckTrials(ApplicationKit app) {
-        String type = app.run().cluster().testNode().typeContextOf(Trial.class).typeName();
-        return app.run().cluster().runningNodes().stream()
+    private static List<String> listStuckTrials(ClusterKit app) {
+        String type = app.cluster().testNode().typeContextOf(Trial.class).typeName();
+        return app.cluster().runningNodes().stream()
                 .flatMap(node -> node.stuckWorkflows().findByType(type, app.now()).keySet().stream())
                 .toList();
     }
 
     @Test
     void a_fan_out_that_was_skipped_before_any_item_started_has_nothing_to_compensate() {
-        try (ApplicationKit app = ApplicationKit.of(Node.named("shop").entity(Shipment.class, Shipment::new), 1)) {
+        try (ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Shipment.class, Shipment::new), 1)) {
             app.entity(Shipment.class, "1").await(Shipment.start(new Plan(0)));
 
             Phase phase =
@@ -87,28 +70,9 @@ class FoundByGraphGeneratorTest {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"true, 1", "false, 0"})
-    void a_signal_that_arrives_while_the_condition_throws_counts_only_if_the_condition_holds(boolean holds, int kept) {
-        Node.Builder broken = expenses(plan -> {
-            throw new IllegalStateException("broken condition");
-        });
-        try (ApplicationKit app = ApplicationKit.of(broken, 1)) {
-            app.entity(Expense.class, "1").await(Expense.start(new Plan(0)));
-            app.entity(Expense.class, "1").await(new Expense.Approve());
-
-            app.switchTo(expenses(plan -> holds));
-
-            assertThat(app.entity(Expense.class, "1")
-                            .await(Expense.awaitResult())
-                            .plan())
-                    .isEqualTo(new Plan(kept));
-        }
-    }
-
     @Test
     void an_undo_finishes_once_a_release_restores_the_fan_out_of_a_loop() {
-        try (ApplicationKit app = ApplicationKit.of(rounds(true), 1)) {
+        try (ClusterKit app = ClusterKit.of(rounds(true), 1)) {
             app.entity(Rounds.class, "1").await(Rounds.start(new Plan(0)));
             app.switchTo(rounds(false));
             app.entity(Rounds.class, "1").await(Rounds.undo("canceled"));
@@ -122,7 +86,7 @@ class FoundByGraphGeneratorTest {
 
     @Test
     void a_workflow_at_a_removed_step_stays_listed_as_stuck_when_it_stores_a_signal() {
-        try (ApplicationKit app = ApplicationKit.of(trials(true), 1)) {
+        try (ClusterKit app = ClusterKit.of(trials(true), 1)) {
             app.entity(Trial.class, "1").await(Trial.start(new Plan(0)));
             app.switchTo(trials(false));
 

@@ -1,4 +1,4 @@
-package dev.muster.runtime;
+package dev.muster.sharding.workflow;
 
 import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.CompletableFuture.completedFuture;

@@ -1,16 +1,12 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The smallest forms of faults that {@link GeneratedApplicationsTest} has found. */
+/** The smallest forms of faults that {@code GeneratedApplicationsTest} has found. */
 class FeatureCombinationsTest {
     private final Doubles doubles = new Doubles();
 
@@ -74,13 +70,13 @@ class FeatureCombinationsTest {
         }
     }
 
-    private ApplicationKit start(EntitySettings settings) {
-        return ApplicationKit.of(Node.named("test").entity(Counter.class, () -> new Counter(doubles), settings), 1);
+    private ClusterKit start(EntitySettings settings) {
+        return ClusterKit.of(ClusterKit.application().entity(Counter.class, () -> new Counter(doubles), settings), 1);
     }
 
     @Test
     void a_reminder_that_waits_for_a_failing_message_does_not_flood_its_entity_with_ticks() {
-        try (ApplicationKit app = start(EntitySettings.defaults())) {
+        try (ClusterKit app = start(EntitySettings.defaults())) {
             app.entity(Counter.class, "a").await(new Counter.SendAddAndRemindErase("b"));
 
             app.advance(Duration.ofMinutes(2));
@@ -94,7 +90,7 @@ class FeatureCombinationsTest {
 
     @Test
     void an_erasure_drops_a_pipe_that_was_started_before_a_restart() {
-        try (ApplicationKit app = start(EntitySettings.defaults())) {
+        try (ClusterKit app = start(EntitySettings.defaults())) {
             EntityRef<Counter> counter = app.entity(Counter.class, "a");
             counter.await(new Counter.PipeAdd());
 
@@ -110,7 +106,7 @@ class FeatureCombinationsTest {
 
     @Test
     void an_erasure_deadlock_is_resolved_although_its_entities_are_passivated_between_attempts() {
-        try (ApplicationKit app = start(EntitySettings.defaults().withPassivateAfter(Duration.ofMillis(50)))) {
+        try (ClusterKit app = start(EntitySettings.defaults().withPassivateAfter(Duration.ofMillis(50)))) {
             app.entity(Counter.class, "a").await(new Counter.SendErase("b"));
             app.entity(Counter.class, "b").await(new Counter.SendErase("a"));
             app.advance(Duration.ofMinutes(5));
@@ -126,7 +122,7 @@ class FeatureCombinationsTest {
     @Test
     void an_erasure_completes_although_querying_a_sender_exceeds_the_capacity() {
         doubles.isBroken = false;
-        try (ApplicationKit app = start(EntitySettings.defaults().withCapacity(1))) {
+        try (ClusterKit app = start(EntitySettings.defaults().withCapacity(1))) {
             // Some of the senders are on the same node as their receiver.
             for (int index = 0; index < 10; index++) {
                 String receiver = "receiver" + index;

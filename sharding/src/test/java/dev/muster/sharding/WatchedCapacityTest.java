@@ -1,10 +1,7 @@
-package dev.muster.runtime.live;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.runtime.ApplicationKit;
-import dev.muster.runtime.Node;
-import dev.muster.sharding.EntitySettings;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -14,15 +11,15 @@ class WatchedCapacityTest {
     @Test
     void watched_entities_that_exceed_the_capacity_do_not_keep_evicting_each_other() {
         AtomicInteger instances = new AtomicInteger();
-        Supplier<Tally> factory = () -> {
+        Supplier<Counter> factory = () -> {
             instances.incrementAndGet();
-            return new Tally();
+            return new Counter();
         };
-        Node.Builder node = Node.named("live")
-                .entity(Tally.class, factory, EntitySettings.defaults().withCapacity(1));
-        try (ApplicationKit app = ApplicationKit.of(node, 1)) {
+        ClusterKit.Application node = ClusterKit.application()
+                .entity(Counter.class, factory, EntitySettings.defaults().withCapacity(1));
+        try (ClusterKit app = ClusterKit.of(node, 1)) {
             for (int id = 0; id < 10; id++) {
-                Recorder.of(app.entity(Tally.class, "t" + id).watch(new Tally.Get()));
+                app.collect(app.entity(Counter.class, "t" + id).watch(new Counter.Get()));
             }
             app.advance(Duration.ofSeconds(5));
             int afterStart = instances.get();

@@ -1,17 +1,8 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Effect;
-import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,8 +19,8 @@ class FailingNeighborsTest {
     private static final AtomicInteger LOADS = new AtomicInteger();
     private static final AtomicInteger SUBSCRIPTIONS = new AtomicInteger();
 
-    private final ApplicationKit app = ApplicationKit.of(
-            Node.named("tally")
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
                     .entity(
                             Tally.class,
                             Tally::new,
@@ -122,7 +113,7 @@ class FailingNeighborsTest {
 
     @Test
     void tells_that_wait_for_a_backoff_survive_hand_offs() {
-        ApplicationKit.explore(30, () -> Node.named("tally").entity(Tally.class, Tally::new), kit -> {
+        ClusterKit.explore(30, () -> ClusterKit.application().entity(Tally.class, Tally::new), kit -> {
             kit.injectFaults(InjectedFault.HAND_OFF);
             EntityRef<Tally> moving = kit.entity(Tally.class, "t");
             for (int number = 0; number < 20; number++) {

@@ -1,17 +1,8 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +28,7 @@ class GroupCommitTest {
     /** The totals that have left the entity, by any means, before the store had them. */
     private final List<Long> leaked = new ArrayList<>();
 
-    private ApplicationKit app = open(1);
+    private ClusterKit app = open(1);
 
     public static final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
         public record Added(long by, String note) {}
@@ -339,9 +330,9 @@ class GroupCommitTest {
         assertThat(app.ids(Basket.class)).isEmpty();
     }
 
-    private ApplicationKit open(long seed) {
-        return ApplicationKit.of(
-                Node.named("groups")
+    private ClusterKit open(long seed) {
+        return ClusterKit.of(
+                ClusterKit.application()
                         .entity(
                                 Counter.class,
                                 () -> new Counter(() -> committedAtHandler.add((int) stored()), this::checkOutput),

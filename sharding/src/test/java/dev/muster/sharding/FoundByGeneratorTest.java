@@ -1,22 +1,15 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Remember;
-import dev.muster.sharding.Request;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The smallest forms of faults that {@link GeneratedApplicationsTest} has found. */
+/** The smallest forms of faults that {@code GeneratedApplicationsTest} has found. */
 class FoundByGeneratorTest {
     public static final class Tally extends EventSourcedEntity<Tally, Integer, Tally.Added> {
         public record Add() implements Request<Tally, Integer> {}
@@ -55,8 +48,8 @@ class FoundByGeneratorTest {
         }
     }
 
-    private static Node.Builder tallies(int step) {
-        return Node.named("tallies")
+    private static ClusterKit.Application tallies(int step) {
+        return ClusterKit.application()
                 .entity(
                         Tally.class,
                         () -> new Tally(step, id -> {}),
@@ -65,7 +58,7 @@ class FoundByGeneratorTest {
 
     @Test
     void an_entity_that_was_erased_and_reused_rebuilds_its_state_from_the_events_since() {
-        try (ApplicationKit app = ApplicationKit.of(tallies(1), 1)) {
+        try (ClusterKit app = ClusterKit.of(tallies(1), 1)) {
             EntityRef<Tally> tally = app.entity(Tally.class, "t");
             tally.await(new Tally.Add());
             tally.await(new Tally.Erase());
@@ -82,8 +75,8 @@ class FoundByGeneratorTest {
     /** The next owner may already have looked for the schedule, and would then never fire the reminder. */
     @Test
     void a_write_does_not_start_if_the_lease_expires_while_its_wakeup_is_being_stored() {
-        try (ApplicationKit app = ApplicationKit.of(tallies(1), 1)) {
-            SimulatedCluster cluster = app.run().cluster();
+        try (ClusterKit app = ClusterKit.of(tallies(1), 1)) {
+            SimulatedCluster cluster = app.cluster();
             cluster.store().addJournalListener(firstCommit -> cluster.setLeaseCheck(node -> false));
 
             assertThatThrownBy(() -> app.entity(Tally.class, "t").await(new Tally.AddLater()))
@@ -98,12 +91,13 @@ class FoundByGeneratorTest {
     void a_replaced_node_does_not_put_an_erased_entity_back_on_the_remembered_list() {
         EntitySettings remembered = EntitySettings.defaults().withRemember(Remember.ENTITIES);
 
-        ApplicationKit.explore(
+        ClusterKit.explore(
                 20,
                 ArrayList<String>::new,
-                activated -> Node.named("tallies").entity(Tally.class, () -> new Tally(1, activated::add), remembered),
+                activated ->
+                        ClusterKit.application().entity(Tally.class, () -> new Tally(1, activated::add), remembered),
                 (activated, app) -> {
-                    SimulatedCluster cluster = app.run().cluster();
+                    SimulatedCluster cluster = app.cluster();
                     app.injectFaults(InjectedFault.PAUSE);
                     int count = 0;
                     while (count < 100 && cluster.faults().injected().isEmpty()) {

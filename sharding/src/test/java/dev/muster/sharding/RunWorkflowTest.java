@@ -1,4 +1,4 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -8,25 +8,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.EntityKit;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.FailureReason;
-import dev.muster.sharding.OnceRef;
-import dev.muster.sharding.Outcome;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestForgotten;
-import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.Wire;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowAction;
-import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.WorkflowStep;
 import dev.muster.sharding.spi.WaitingReplies;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -143,7 +125,7 @@ class RunWorkflowTest {
     private static final class Buyer extends DurableEntity<Buyer, String> {
         record Buy() implements Request<Buyer, Void> {}
 
-        @SuppressWarnings("unchecked") // The class of the request is not accessible.
+        @SuppressWarnings("unchecked") // The class of the request is generic.
         Buyer() {
             super("");
             Request<Bid, Plan> run = Bid.run(Plan.of("refuse"));
@@ -160,11 +142,11 @@ class RunWorkflowTest {
     private static final Plan PAID = new Plan("pause", List.of("paid"));
 
     private final Set<String> charges = new HashSet<>();
-    private final ApplicationKit app = ApplicationKit.of(node(charges), 1);
+    private final ClusterKit app = ClusterKit.of(node(charges), 1);
     private final EntityRef<Bid> bid = app.entity(Bid.class, "17");
 
-    private static Node.Builder node(Set<String> charges) {
-        return Node.named("bids")
+    private static ClusterKit.Application node(Set<String> charges) {
+        return ClusterKit.application()
                 .entity(Bid.class, () -> new Bid(charges))
                 .entity(Check.class, Check::new)
                 .entity(Leak.class, Leak::new)
@@ -235,14 +217,14 @@ class RunWorkflowTest {
 
     @Test
     void a_retry_from_a_release_that_has_extended_the_plan_joins_the_same_run() {
-        try (ApplicationKit trips = ApplicationKit.of(Node.named("trips").entity(OldTrip.class, OldTrip::new), 1)) {
+        try (ClusterKit trips = ClusterKit.of(ClusterKit.application().entity(OldTrip.class, OldTrip::new), 1)) {
             trips.await(trips.entity(OldTrip.class, "done")
                     .once("key")
                     .ask(OldTrip.run(new OldTrip.Plan("rome")), ofHours(1)));
             var unused = trips.entity(OldTrip.class, "running").once("key").ask(OldTrip.run(new OldTrip.Plan("rome")));
             trips.advance(ofMinutes(1));
 
-            trips.switchTo(Node.named("trips").entity(NewTrip.class, NewTrip::new));
+            trips.switchTo(ClusterKit.application().entity(NewTrip.class, NewTrip::new));
 
             NewTrip.Plan plan = new NewTrip.Plan("rome", 0);
             for (String id : List.of("done", "running")) {
@@ -313,7 +295,7 @@ class RunWorkflowTest {
     @Test
     @Tag("slow")
     void a_run_with_a_key_charges_once_under_faults() {
-        ApplicationKit.explore(10, HashSet<String>::new, RunWorkflowTest::node, (charged, faulty) -> {
+        ClusterKit.explore(10, HashSet<String>::new, RunWorkflowTest::node, (charged, faulty) -> {
             faulty.injectFaults();
             CompletionStage<Plan> first =
                     faulty.entity(Bid.class, "17").once("key").ask(Bid.run(Plan.of("pause")), ofMinutes(30));
@@ -381,7 +363,7 @@ class RunWorkflowTest {
     @ParameterizedTest
     @CsvSource({"false,0", "false,1", "false,2", "true,0", "true,1", "true,2"})
     void a_run_from_an_outbox_is_not_repeated_after_an_erasure(boolean joins, long seed) {
-        try (ApplicationKit shop = ApplicationKit.of(node(charges), seed)) {
+        try (ClusterKit shop = ClusterKit.of(node(charges), seed)) {
             EntityRef<Bid> awaited = shop.entity(Bid.class, "1");
             if (joins) {
                 var unused = awaited.ask(Bid.run(Plan.of("pause")), ofSeconds(1));
@@ -480,8 +462,8 @@ class RunWorkflowTest {
         int forgotten = 0;
         for (int seed = 1; seed <= 10; seed++) {
             Set<String> keys = new HashSet<>();
-            try (ApplicationKit kit =
-                    ApplicationKit.of(Node.named("bids").entity(Bid.class, () -> new Bid(keys), settings), seed)) {
+            try (ClusterKit kit =
+                    ClusterKit.of(ClusterKit.application().entity(Bid.class, () -> new Bid(keys), settings), seed)) {
                 EntityRef<Bid> waiting = kit.entity(Bid.class, "1");
                 CompletableFuture<Throwable> failure = waiting.ask(Bid.run(Plan.of("pause")), ofMinutes(5))
                         .handle((plan, thrown) -> thrown instanceof CompletionException ? thrown.getCause() : thrown)
@@ -535,13 +517,13 @@ class RunWorkflowTest {
 
     @Test
     void a_joined_workflow_is_kept_for_retries_if_a_later_release_erases_it() {
-        try (ApplicationKit trips = ApplicationKit.of(Node.named("trips").entity(OldTrip.class, OldTrip::new), 1)) {
+        try (ClusterKit trips = ClusterKit.of(ClusterKit.application().entity(OldTrip.class, OldTrip::new), 1)) {
             OldTrip.Plan plan = new OldTrip.Plan("rome");
             trips.entity(OldTrip.class, "1").await(OldTrip.start(plan));
             var unused = trips.entity(OldTrip.class, "1").ask(OldTrip.run(plan), ofSeconds(1));
             trips.advance(ofSeconds(5));
 
-            trips.switchTo(Node.named("trips").entity(BriefTrip.class, BriefTrip::new));
+            trips.switchTo(ClusterKit.application().entity(BriefTrip.class, BriefTrip::new));
             trips.advance(ofMinutes(30));
 
             assertThat(trips.entity(BriefTrip.class, "1")

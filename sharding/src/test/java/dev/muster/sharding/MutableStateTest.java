@@ -1,15 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.Waiting;
-import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.OtherRelease;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -29,8 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /** Entities that change their state in place, with writes that are discarded and repeated. */
 class MutableStateTest {
-    private final ApplicationKit app = ApplicationKit.of(
-            Node.named("mutable")
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
                     .entity(Log.class, Log::new, EntitySettings.defaults().withSnapshotEvery(2))
                     .entity(Sheet.class, Sheet::new)
                     .entity(Cart.class, Cart::new)
@@ -251,6 +243,6 @@ class MutableStateTest {
     }
 
     private void forEachNode(Consumer<EntityTypeContext> action) {
-        app.run().cluster().runningNodes().forEach(node -> action.accept(node.typeContextOf(Log.class)));
+        app.cluster().runningNodes().forEach(node -> action.accept(node.typeContextOf(Log.class)));
     }
 }

@@ -1,11 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +29,8 @@ class IdempotentCallsUnderLoadTest {
 
     @Test
     void calls_beyond_their_share_are_refused_at_once_and_the_others_finish() {
-        try (ApplicationKit app = ApplicationKit.of(
-                Node.named("gates")
+        try (ClusterKit app = ClusterKit.of(
+                ClusterKit.application()
                         .settings(Map.of("muster.memory-budget", "8 MiB"))
                         .entity(Gate.class, Gate::new),
                 1)) {

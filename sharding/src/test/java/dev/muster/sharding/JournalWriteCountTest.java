@@ -1,9 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +17,7 @@ class JournalWriteCountTest {
     /** After the last operation, each of the kit's three shards removes its remaining entries in one write. */
     private static final int FINAL_WRITES = 3;
 
-    private final ApplicationKit app = ApplicationKit.of(Node.named("counts").entity(Bell.class, Bell::new), 1);
+    private final ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Bell.class, Bell::new), 1);
     private int writes;
 
     static final class Bell extends EventSourcedEntity<Bell, Integer, Bell.Changed> {
@@ -54,7 +52,7 @@ class JournalWriteCountTest {
 
     @BeforeEach
     void countWrites() {
-        app.run().cluster().store().addJournalListener(persistenceId -> writes++);
+        app.cluster().store().addJournalListener(persistenceId -> writes++);
     }
 
     @AfterEach

@@ -1,16 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.EventSourcedEntity;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.Remember;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Update;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,11 +62,11 @@ class ErasureWithoutRevivalTest {
         }
     }
 
-    private static Node.Builder node(EntitySettings settings) {
-        return Node.named("meters").entity(Meter.class, Meter::new, settings);
+    private static ClusterKit.Application node(EntitySettings settings) {
+        return ClusterKit.application().entity(Meter.class, Meter::new, settings);
     }
 
-    private static EntityRef<Meter> openMeter(ApplicationKit kit) {
+    private static EntityRef<Meter> openMeter(ClusterKit kit) {
         EntityRef<Meter> meter = kit.entity(Meter.class, "m");
         kit.await(meter.ask(new Meter.Bill()));
         return meter;
@@ -84,8 +75,7 @@ class ErasureWithoutRevivalTest {
     @ParameterizedTest
     @EnumSource(Remember.class)
     void subscribers_see_the_erasure_and_do_not_revive_the_entity(Remember remember) {
-        try (ApplicationKit kit =
-                ApplicationKit.of(node(EntitySettings.defaults().withRemember(remember)), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(EntitySettings.defaults().withRemember(remember)), 1)) {
             EntityRef<Meter> meter = openMeter(kit);
             var events = kit.collect(kit.eventsOf(Meter.class, "m"));
             var counts = kit.collect(meter.watch(new Meter.Get()));
@@ -104,8 +94,8 @@ class ErasureWithoutRevivalTest {
 
     @Test
     void an_exposed_query_does_not_revive_the_entity() {
-        Node.Builder exposing = node(REMEMBERED).api(api -> api.exposeQueries(Meter.class, Meter.Get.class));
-        try (ApplicationKit kit = ApplicationKit.of(exposing, 1)) {
+        ClusterKit.Application exposing = node(REMEMBERED).exposeQueries("Get");
+        try (ClusterKit kit = ClusterKit.of(exposing, 1)) {
             EntityRef<Meter> meter = openMeter(kit);
             kit.await(meter.ask(new Meter.Close()));
 
@@ -118,7 +108,7 @@ class ErasureWithoutRevivalTest {
 
     @Test
     void a_request_revives_a_watched_entity_and_makes_it_remembered() {
-        try (ApplicationKit kit = ApplicationKit.of(node(REMEMBERED), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(REMEMBERED), 1)) {
             EntityRef<Meter> meter = openMeter(kit);
             kit.await(meter.ask(new Meter.Close()));
             var counts = kit.collect(meter.watch(new Meter.Get()));
@@ -139,8 +129,7 @@ class ErasureWithoutRevivalTest {
             instances.incrementAndGet();
             return new Approval();
         };
-        try (ApplicationKit kit =
-                ApplicationKit.of(Node.named("approvals").entity(Approval.class, counting, REMEMBERED), 1)) {
+        try (ClusterKit kit = ClusterKit.of(ClusterKit.application().entity(Approval.class, counting, REMEMBERED), 1)) {
             EntityRef<Approval> approval = kit.entity(Approval.class, "a");
             kit.await(approval.ask(Approval.start("plan")));
             kit.await(approval.ask(new Approval.Approve()));
@@ -160,7 +149,7 @@ class ErasureWithoutRevivalTest {
 
     @Test
     void a_late_copy_of_a_message_does_not_revive_its_receiver() {
-        ApplicationKit.explore(5, () -> node(REMEMBERED), kit -> {
+        ClusterKit.explore(5, () -> node(REMEMBERED), kit -> {
             EntityRef<Meter> meter = openMeter(kit);
             kit.injectFaults(InjectedFault.REDELIVERY);
             for (int message = 0; message < 10; message++) {
@@ -178,7 +167,7 @@ class ErasureWithoutRevivalTest {
     @Test
     void an_interrupted_erasure_leaves_an_entity_either_erased_or_remembered() {
         List<Boolean> outcomesOfFailedErasures = new ArrayList<>();
-        ApplicationKit.explore(60, () -> node(REMEMBERED), kit -> {
+        ClusterKit.explore(60, () -> node(REMEMBERED), kit -> {
             EntityRef<Meter> meter = openMeter(kit);
             kit.injectFaults(
                     InjectedFault.CRASH_BEFORE_COMMIT,
@@ -210,7 +199,7 @@ class ErasureWithoutRevivalTest {
     @Test
     void a_follower_tells_an_erasure_from_the_retention_that_follows_it() {
         EntitySettings trimming = EntitySettings.defaults().withSnapshotEvery(5).withKeptEvents(5);
-        try (ApplicationKit kit = ApplicationKit.of(node(trimming), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(trimming), 1)) {
             EntityRef<Meter> meter = openMeter(kit);
             kit.await(meter.ask(new Meter.Close()));
             for (int bill = 0; bill < 30; bill++) {

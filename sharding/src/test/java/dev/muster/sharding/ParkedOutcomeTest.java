@@ -1,15 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.Waiting;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
@@ -25,7 +17,7 @@ class ParkedOutcomeTest {
     /** Leaves time for the request to return to its caller, but not for another attempt. */
     private static final Duration JUST_BEFORE_TIMEOUT = TIMEOUT.minusMillis(90);
 
-    private final ApplicationKit app = ApplicationKit.of(Node.named("parked").entity(Desk.class, Desk::new), 1);
+    private final ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Desk.class, Desk::new), 1);
     private final EntityRef<Desk> desk = app.entity(Desk.class, "d");
 
     static final class Desk extends DurableEntity<Desk, Integer> {

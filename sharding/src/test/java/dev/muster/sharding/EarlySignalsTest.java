@@ -1,12 +1,8 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,8 +38,8 @@ class EarlySignalsTest {
     @MethodSource("seeds")
     void equal_signals_whose_reminders_are_due_together_are_all_kept(long seed) {
         List<String> results = new ArrayList<>();
-        try (ApplicationKit app =
-                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), seed)) {
+        try (ClusterKit app =
+                ClusterKit.of(ClusterKit.application().entity(Payment.class, () -> new Payment(results)), seed)) {
             EntityRef<Payment> payment = app.entity(Payment.class, "p");
             payment.await(Payment.start(new Payment.Plan("none", "")));
             for (int count = 0; count < 3; count++) {
@@ -60,8 +56,8 @@ class EarlySignalsTest {
     @ValueSource(strings = {"none", "first", "second", "third"})
     void each_step_that_waits_for_a_type_holds_one_signal_and_they_are_used_in_order(String skipped) {
         List<String> results = new ArrayList<>();
-        try (ApplicationKit app =
-                ApplicationKit.of(Node.named("pay").entity(Payment.class, () -> new Payment(results)), 1)) {
+        try (ClusterKit app =
+                ClusterKit.of(ClusterKit.application().entity(Payment.class, () -> new Payment(results)), 1)) {
             EntityRef<Payment> payment = app.entity(Payment.class, "p");
             payment.await(Payment.start(new Payment.Plan(skipped, "")));
             for (String approver : List.of("a", "b", "c")) {

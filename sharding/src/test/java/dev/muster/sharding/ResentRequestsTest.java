@@ -1,22 +1,8 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Effect;
-import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.EntityKit;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.Outcome;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
-import dev.muster.sharding.Waiting;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,8 +22,8 @@ class ResentRequestsTest {
     private static final Duration SLOW = Duration.ofSeconds(20);
 
     private final Doubles doubles = new Doubles();
-    private final ApplicationKit app = ApplicationKit.of(
-            Node.named("resent")
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
                     .entity(
                             Till.class,
                             () -> new Till(doubles),
@@ -413,10 +399,7 @@ class ResentRequestsTest {
         List<String> items = new ArrayList<>(List.of("tea"));
         blockHandlers();
         till.tell(new Till.Block(Ending.READ));
-        app.run()
-                .cluster()
-                .scheduler()
-                .runAfter(Duration.ofSeconds(1).toNanos(), app.run().cluster()::restartAll);
+        app.cluster().scheduler().runAfter(Duration.ofSeconds(1).toNanos(), app.cluster()::restartAll);
 
         CompletionStage<Integer> reply = till.once("k").ask(new Till.Count(items));
         items.add("cake");
@@ -614,7 +597,7 @@ class ResentRequestsTest {
     @Test
     void a_keyed_start_can_be_retried_after_its_plan_has_gained_a_component() {
         WorkflowStatus first = app.entity(Bid.class, "b").once("start").await(Bid.start(new Bid.Plan(1)));
-        app.switchTo(Node.named("resent")
+        app.switchTo(ClusterKit.application()
                 .entity(Till.class, () -> new Till(doubles))
                 .entity(NextRelease.Bid.class, NextRelease.Bid::new));
 
@@ -629,8 +612,8 @@ class ResentRequestsTest {
     void a_hand_off_waits_for_the_short_call_of_a_parked_request() {
         for (int seed = 0; seed < 30; seed++) {
             Doubles own = new Doubles();
-            try (ApplicationKit moving =
-                    ApplicationKit.of(Node.named("moving").entity(Till.class, () -> new Till(own)), seed)) {
+            try (ClusterKit moving =
+                    ClusterKit.of(ClusterKit.application().entity(Till.class, () -> new Till(own)), seed)) {
                 EntityRef<Till> target = moving.entity(Till.class, "t");
                 CompletionStage<Integer> reply = target.once("k").ask(new Till.Charge());
                 moving.injectFaults(InjectedFault.HAND_OFF);
@@ -659,7 +642,7 @@ class ResentRequestsTest {
     }
 
     private void blockHandlers() {
-        VirtualScheduler scheduler = app.run().cluster().scheduler();
+        VirtualScheduler scheduler = app.cluster().scheduler();
         doubles.block = () -> {
             CompletableFuture<Boolean> end = scheduler.newFuture();
             scheduler.runAfter(SLOW.toNanos(), () -> end.complete(true));

@@ -1,15 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.runtime.kit.GuardedRef;
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.Remember;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Waiting;
 import dev.muster.sharding.bridge.OutsideCalls;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +103,7 @@ class ErasedEntityQueriesTest {
     @ParameterizedTest
     @EnumSource(Remember.class)
     void queries_follow_one_on_activate_whose_timers_are_held(Remember remember) {
-        try (ApplicationKit kit = ApplicationKit.of(node(remember), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(remember), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
 
             var prices = kit.collect(cart.watch(new Cart.Price()));
@@ -125,7 +117,7 @@ class ErasedEntityQueriesTest {
 
     @Test
     void a_pipe_of_on_activate_completes_without_making_the_entity_remembered() {
-        try (ApplicationKit kit = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
             onActivate = started -> started.load(new Cart.Loaded(9));
 
@@ -141,7 +133,7 @@ class ErasedEntityQueriesTest {
 
     @Test
     void a_command_starts_the_held_timers() {
-        try (ApplicationKit kit = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
             kit.await(query(cart, new Cart.Price()));
 
@@ -155,7 +147,7 @@ class ErasedEntityQueriesTest {
     @ParameterizedTest
     @EnumSource(Remember.class)
     void a_query_with_an_effect_runs_once(Remember remember) {
-        try (ApplicationKit kit = ApplicationKit.of(node(remember), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(remember), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
 
             assertThat(kit.await(query(cart, new Cart.Quote()))).isEqualTo(7);
@@ -166,7 +158,7 @@ class ErasedEntityQueriesTest {
 
     @Test
     void a_pipe_result_that_writes_makes_the_entity_remembered() {
-        try (ApplicationKit kit = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
             onActivate = started -> started.load(new Cart.Add());
 
@@ -184,7 +176,7 @@ class ErasedEntityQueriesTest {
     @Test
     void a_query_that_writes_leaves_no_data_without_being_remembered() {
         List<Boolean> outcomes = new ArrayList<>();
-        ApplicationKit.explore(30, () -> node(Remember.ENTITIES), kit -> {
+        ClusterKit.explore(30, () -> node(Remember.ENTITIES), kit -> {
             EntityRef<Cart> cart = erasedCart(kit);
             kit.await(query(cart, new Cart.Price()));
             kit.injectFaults(InjectedFault.STORE_FAILURE, InjectedFault.CRASH_AFTER_COMMIT);
@@ -209,7 +201,7 @@ class ErasedEntityQueriesTest {
 
     @Test
     void a_failure_of_on_activate_fails_the_query() {
-        try (ApplicationKit kit = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = erasedCart(kit);
             onActivate = started -> {
                 throw new IllegalStateException("no prices");
@@ -225,7 +217,7 @@ class ErasedEntityQueriesTest {
 
     @Test
     void a_query_behind_a_waiting_erasure_does_not_revive_the_entity() {
-        try (ApplicationKit kit = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+        try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = kit.entity(Cart.class, "c");
             kit.await(cart.ask(new Cart.Report()));
             CompletionStage<Void> closed = cart.ask(new Cart.Close());
@@ -241,8 +233,8 @@ class ErasedEntityQueriesTest {
         }
     }
 
-    private Node.Builder node(Remember remember) {
-        return Node.named("carts")
+    private ClusterKit.Application node(Remember remember) {
+        return ClusterKit.application()
                 .entity(
                         Cart.class,
                         () -> new Cart(this),
@@ -250,7 +242,7 @@ class ErasedEntityQueriesTest {
                 .entity(Ledger.class, Ledger::new);
     }
 
-    private EntityRef<Cart> erasedCart(ApplicationKit kit) {
+    private EntityRef<Cart> erasedCart(ClusterKit kit) {
         EntityRef<Cart> cart = kit.entity(Cart.class, "c");
         kit.await(cart.ask(new Cart.Add()));
         kit.await(cart.ask(new Cart.Close()));
@@ -259,6 +251,6 @@ class ErasedEntityQueriesTest {
     }
 
     private static <R> CompletionStage<R> query(EntityRef<Cart> cart, Request<Cart, R> query) {
-        return OutsideCalls.query(((GuardedRef<Cart>) cart).target(), query, null, null);
+        return OutsideCalls.query(cart, query, null, null);
     }
 }

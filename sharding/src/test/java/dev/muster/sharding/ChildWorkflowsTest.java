@@ -1,4 +1,4 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
@@ -6,19 +6,12 @@ import static java.time.Duration.ofMinutes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowAction;
-import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.WorkflowStep;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,16 +21,8 @@ import org.junit.jupiter.api.Test;
 class ChildWorkflowsTest {
     private record Plan(String text) {}
 
-    /** A workflow whose steps a test declares. The methods make the protected ones accessible. */
+    /** A workflow whose steps a test declares. */
     private abstract static class Script<W extends Script<W>> extends Workflow<W, Plan> {
-        <R> WorkflowStep<Plan, R> add(String name, Function<Plan, WorkflowAction<R>> action) {
-            return step(name, action);
-        }
-
-        <R> WorkflowAction<R> calling(Function<String, CompletionStage<R>> service) {
-            return call(service);
-        }
-
         WorkflowAction<Plan> running(String text) {
             return child(Child.class, new Plan(text));
         }
@@ -59,16 +44,8 @@ class ChildWorkflowsTest {
             return step("pause", plan -> pause(duration));
         }
 
-        WorkflowAction<Plan> refusing() {
-            return refuse("sold out");
-        }
-
         void addRefusal() {
-            step("refuse", plan -> refusing());
-        }
-
-        void keepFor(Duration duration) {
-            forgetAfter(duration);
+            step("refuse", plan -> refuse("sold out"));
         }
     }
 
@@ -86,7 +63,7 @@ class ChildWorkflowsTest {
 
     private final List<String> log = new ArrayList<>();
     private boolean isBroken = true;
-    private ApplicationKit app;
+    private ClusterKit app;
     private EntityRef<Parent> parent;
 
     @AfterEach
@@ -95,8 +72,8 @@ class ChildWorkflowsTest {
     }
 
     private void start(Consumer<Script<?>> parentSteps, Consumer<Script<?>> childSteps) {
-        app = ApplicationKit.of(
-                Node.named("family")
+        app = ClusterKit.of(
+                ClusterKit.application()
                         .entity(Parent.class, () -> new Parent(parentSteps))
                         .entity(Child.class, () -> new Child(childSteps)),
                 1);
@@ -106,11 +83,11 @@ class ChildWorkflowsTest {
     }
 
     private WorkflowAction<Boolean> logging(Script<?> workflow, String text) {
-        return workflow.calling(key -> completedFuture(log.add(text)));
+        return workflow.call(key -> completedFuture(log.add(text)));
     }
 
     private void book(Script<?> workflow) {
-        workflow.add("book", plan -> logging(workflow, "book"))
+        workflow.step("book", plan -> logging(workflow, "book"))
                 .keep((plan, result) -> new Plan(plan.text() + "booked"))
                 .undoWith((plan, why) -> logging(workflow, "cancel " + why.cause()));
     }
@@ -172,7 +149,7 @@ class ChildWorkflowsTest {
         start(
                 w -> {
                     w.addChild("child").within(ofMinutes(1)).onTimeout("other").next(WorkflowStep.END);
-                    w.add("other", plan -> logging(w, "other"));
+                    w.step("other", plan -> logging(w, "other"));
                 },
                 w -> {
                     book(w);
@@ -201,7 +178,7 @@ class ChildWorkflowsTest {
         CompletableFuture<Void> charge = new CompletableFuture<>();
         start(
                 w -> w.addChild("child").undo(plan -> logging(w, "refund")),
-                w -> w.add("charge", plan -> w.calling(key -> charge)));
+                w -> w.step("charge", plan -> w.call(key -> charge)));
         parent.await(Parent.undo("canceled"));
         app.advance(Duration.ofSeconds(5));
 
@@ -262,7 +239,7 @@ class ChildWorkflowsTest {
 
     @Test
     void the_parent_names_a_stuck_child_and_continues_when_that_is_repaired() {
-        start(w -> w.addChild("child"), w -> w.add("broken", plan -> null));
+        start(w -> w.addChild("child"), w -> w.step("broken", plan -> null));
         assertThat(parent.await(Parent.describeRun()).waitingFor())
                 .contains(app.ids(Child.class).get(0));
 
@@ -279,7 +256,7 @@ class ChildWorkflowsTest {
                     w.addRefusal();
                 },
                 w -> {
-                    w.add("nest", plan -> w.running(plan.text() + "x"))
+                    w.step("nest", plan -> w.running(plan.text() + "x"))
                             .when(plan -> plan.text().length() < 2);
                     book(w);
                 });
@@ -296,7 +273,7 @@ class ChildWorkflowsTest {
                     w.addChild("child");
                     w.addPause(ofHours(1));
                 },
-                w -> w.add("nest", plan -> w.running("x"))
+                w -> w.step("nest", plan -> w.running("x"))
                         .when(plan -> plan.text().isEmpty()));
         assertThat(app.ids(Child.class)).hasSize(2);
 
@@ -336,7 +313,7 @@ class ChildWorkflowsTest {
                 },
                 w -> {
                     book(w);
-                    w.keepFor(ofHours(1));
+                    w.forgetAfter(ofHours(1));
                 });
 
         app.advance(ofMinutes(170));
@@ -351,7 +328,7 @@ class ChildWorkflowsTest {
         start(
                 w -> {
                     w.addChild("child");
-                    w.keepFor(Duration.ZERO);
+                    w.forgetAfter(Duration.ZERO);
                 },
                 this::book);
 
@@ -364,7 +341,7 @@ class ChildWorkflowsTest {
     @Test
     @Tag("slow")
     void a_thousand_children_complete_and_are_erased() {
-        start(w -> w.addChildren(1000), w -> w.add("book", plan -> logging(w, plan.text())));
+        start(w -> w.addChildren(1000), w -> w.step("book", plan -> logging(w, plan.text())));
 
         assertThat(end().phase()).isEqualTo(Phase.DONE);
         assertThat(log).hasSize(1000).doesNotHaveDuplicates();

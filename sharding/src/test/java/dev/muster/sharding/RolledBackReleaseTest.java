@@ -1,13 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowStatus;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -48,8 +42,8 @@ class RolledBackReleaseTest {
             }
         }
 
-        static Node.Builder node() {
-            return Node.named("shop")
+        static ClusterKit.Application node() {
+            return ClusterKit.application()
                     .entity(Show.class, Show::new, EntitySettings.defaults().withGroupCommit())
                     .entity(Trip.class, Trip::new);
         }
@@ -83,14 +77,14 @@ class RolledBackReleaseTest {
             }
         }
 
-        static Node.Builder node() {
-            return Node.named("shop").entity(Show.class, Show::new).entity(Trip.class, Trip::new);
+        static ClusterKit.Application node() {
+            return ClusterKit.application().entity(Show.class, Show::new).entity(Trip.class, Trip::new);
         }
     }
 
     @Test
     void a_value_that_one_request_of_a_group_deletes_does_not_return_with_the_next() {
-        ApplicationKit.explore(20, Old::node, app -> {
+        ClusterKit.explore(20, Old::node, app -> {
             app.switchTo(New.node());
             app.entity(New.Show.class, "s").await(new New.Show.Book("A1", "ann"));
             app.switchTo(Old.node());
@@ -110,7 +104,7 @@ class RolledBackReleaseTest {
 
     @Test
     void a_workflow_that_would_lose_a_value_is_listed_as_stuck_until_the_release_returns() {
-        try (ApplicationKit app = ApplicationKit.of(Old.node(), 1)) {
+        try (ClusterKit app = ClusterKit.of(Old.node(), 1)) {
             app.switchTo(New.node());
             app.entity(New.Trip.class, "t")
                     .await(New.Trip.start(new New.Plan(List.of(new New.Booking("ann", "visa")))));
@@ -118,7 +112,7 @@ class RolledBackReleaseTest {
 
             app.advance(Duration.ofHours(1));
 
-            assertThat(app.run().cluster().runningNodes().stream()
+            assertThat(app.cluster().runningNodes().stream()
                             .flatMap(node -> node.stuckWorkflows().findByType("Trip", app.now()).values().stream()))
                     .singleElement()
                     .extracting(WorkflowStatus::reason)

@@ -1,20 +1,9 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.CallHadNoEffect;
-import dev.muster.sharding.EntityKit;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.RateLimit;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.RetryAfter;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.WorkflowStep;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +28,7 @@ class RateLimitsTest {
 
     private final List<Call> calls = new ArrayList<>();
     private Function<String, CompletionStage<String>> provider = CompletableFuture::completedFuture;
-    private ApplicationKit app;
+    private ClusterKit app;
 
     private record Call(String order, Instant at) {}
 
@@ -206,7 +195,7 @@ class RateLimitsTest {
 
     @Test
     void items_and_their_compensations_share_the_limit() {
-        app = ApplicationKit.of(Node.named("shop").entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
 
         app.await(app.entity(Refund.class, "a").ask(Refund.start(new Plan("a"))));
         app.advance(Duration.ofSeconds(5));
@@ -314,7 +303,7 @@ class RateLimitsTest {
         app.injectFaults(fault);
         app.advance(Duration.ofSeconds(3));
         app.stopFaults();
-        long faults = app.run().cluster().faults().injected().size();
+        long faults = app.cluster().faults().injected().size();
 
         List<String> canceled = new ArrayList<>();
         for (String order : orders(150)) {
@@ -340,7 +329,7 @@ class RateLimitsTest {
         provider = order -> calls.size() % 10 == 0
                 ? CompletableFuture.failedFuture(new CallHadNoEffect("unavailable"))
                 : CompletableFuture.completedFuture(order);
-        app = ApplicationKit.of(
+        app = ClusterKit.of(
                 release(step -> step.limit(FIVE_A_SECOND).retry(10, Duration.ofMillis(100)))
                         .entity(Wholesale.class, Wholesale::new),
                 1);
@@ -357,8 +346,9 @@ class RateLimitsTest {
 
     @Test
     void large_workflows_under_a_deadline_finish_one_after_another() {
-        app = ApplicationKit.of(
-                Node.named("shop").entity(Newsletter.class, () -> new Newsletter(40, 1, Duration.ofMinutes(2))), 1);
+        app = ClusterKit.of(
+                ClusterKit.application().entity(Newsletter.class, () -> new Newsletter(40, 1, Duration.ofMinutes(2))),
+                1);
 
         orders(24).forEach(order -> app.entity(Newsletter.class, order).await(Newsletter.start(new Plan(order))));
         app.settle();
@@ -393,7 +383,7 @@ class RateLimitsTest {
 
     @Test
     void large_batches_without_a_deadline_let_other_workflows_through() {
-        app = ApplicationKit.of(
+        app = ClusterKit.of(
                 release(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(10)))
                         .entity(Newsletter.class, () -> new Newsletter(200, 10, Duration.ofSeconds(Long.MAX_VALUE))),
                 1);
@@ -411,7 +401,7 @@ class RateLimitsTest {
 
     @Test
     void an_overload_ends_beside_work_that_keeps_the_limit_busy() {
-        app = ApplicationKit.of(
+        app = ClusterKit.of(
                 release(step -> step.limit(FIVE_A_SECOND).within(Duration.ofSeconds(10)))
                         .entity(Poller.class, Poller::new),
                 1);
@@ -431,7 +421,7 @@ class RateLimitsTest {
 
     @Test
     void endless_loops_do_not_take_every_turn() {
-        app = ApplicationKit.of(release(step -> step.limit(FIVE_A_SECOND)).entity(Poller.class, Poller::new), 1);
+        app = ClusterKit.of(release(step -> step.limit(FIVE_A_SECOND)).entity(Poller.class, Poller::new), 1);
         orders(10).forEach(order -> app.entity(Poller.class, order).await(Poller.start(new Plan("poll"))));
         app.advance(Duration.ofSeconds(5));
 
@@ -459,8 +449,9 @@ class RateLimitsTest {
     @ParameterizedTest
     @ValueSource(longs = {8, 10})
     void a_call_whose_workflow_has_moved_during_its_wait_can_still_be_canceled(long seed) {
-        app = ApplicationKit.of(
-                Node.named("shop").entity(Payment.class, () -> new Payment(step -> step.limit(FIVE_A_SECOND))), seed);
+        app = ClusterKit.of(
+                ClusterKit.application().entity(Payment.class, () -> new Payment(step -> step.limit(FIVE_A_SECOND))),
+                seed);
         app.injectFaults(InjectedFault.HAND_OFF);
         start(60);
         app.advance(Duration.ofSeconds(3));
@@ -483,7 +474,7 @@ class RateLimitsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void items_whose_workflow_has_moved_during_their_wait_can_still_be_canceled(long seed) {
-        app = ApplicationKit.of(Node.named("shop").entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), seed);
+        app = ClusterKit.of(ClusterKit.application().entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), seed);
         app.injectFaults(InjectedFault.HAND_OFF);
         orders(20).forEach(order -> app.entity(Basket.class, order).tell(Basket.start(new Plan(order))));
         app.advance(Duration.ofSeconds(3));
@@ -503,7 +494,7 @@ class RateLimitsTest {
 
     @Test
     void an_undo_does_not_compensate_a_call_whose_turn_is_about_to_come() {
-        app = ApplicationKit.of(Node.named("shop").entity(Payment.class, () -> new Payment(TWO_A_SECOND)), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Payment.class, () -> new Payment(TWO_A_SECOND)), 1);
         start(2);
 
         WorkflowStatus status = ask("1", Payment.undo("canceled"));
@@ -515,7 +506,7 @@ class RateLimitsTest {
 
     @Test
     void an_undo_does_not_compensate_an_item_whose_turn_is_about_to_come() {
-        app = ApplicationKit.of(Node.named("shop").entity(Shipment.class, Shipment::new), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Shipment.class, Shipment::new), 1);
         app.await(app.entity(Shipment.class, "a").ask(Shipment.start(new Plan("a"))));
         app.advance(Duration.ofMillis(200));
 
@@ -635,7 +626,7 @@ class RateLimitsTest {
 
     @Test
     void an_overloaded_step_with_items_is_either_completed_or_never_called() {
-        app = ApplicationKit.of(Node.named("shop").entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Basket.class, () -> new Basket(FIVE_A_SECOND)), 1);
 
         for (String order : orders(100)) {
             app.entity(Basket.class, order).tell(Basket.start(new Plan(order)));
@@ -655,8 +646,8 @@ class RateLimitsTest {
     @Test
     void an_item_without_a_call_earns_no_extra_time() {
         RateLimit limit = RateLimit.perMinute("provider", 4);
-        app = ApplicationKit.of(
-                Node.named("shop").entity(Basket.class, () -> new Basket(limit, List.of("free", "a"))), 1);
+        app = ClusterKit.of(
+                ClusterKit.application().entity(Basket.class, () -> new Basket(limit, List.of("free", "a"))), 1);
 
         orders(2).forEach(order -> app.entity(Basket.class, order).await(Basket.start(new Plan(order))));
         app.settle();
@@ -670,8 +661,8 @@ class RateLimitsTest {
         provider = item -> item.equals("19")
                 ? CompletableFuture.failedFuture(new CallHadNoEffect("unavailable"))
                 : CompletableFuture.completedFuture(item);
-        app = ApplicationKit.of(
-                Node.named("shop").entity(Basket.class, () -> new Basket(TWO_A_SECOND, orders(100))), 1);
+        app = ClusterKit.of(
+                ClusterKit.application().entity(Basket.class, () -> new Basket(TWO_A_SECOND, orders(100))), 1);
         Instant deadline = app.now().plusSeconds(10);
 
         app.entity(Basket.class, "b").tell(Basket.start(new Plan("b")));
@@ -685,7 +676,7 @@ class RateLimitsTest {
 
     @Test
     void a_skip_of_a_step_with_waiting_items_names_one_that_can_be_skipped() {
-        app = ApplicationKit.of(Node.named("shop").entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Refund.class, () -> new Refund(ONE_A_MINUTE)), 1);
         EntityRef<Refund> refund = app.entity(Refund.class, "r");
         refund.tell(Refund.start(new Plan("r")));
         app.advance(Duration.ofSeconds(10));
@@ -799,10 +790,10 @@ class RateLimitsTest {
 
     @Test
     void one_name_with_two_rates_is_refused_at_the_start() {
-        Node.Builder node =
+        ClusterKit.Application node =
                 release(step -> step.limit(FIVE_A_SECOND)).entity(Refund.class, () -> new Refund(ONE_A_MINUTE));
 
-        assertThatThrownBy(() -> ApplicationKit.of(node, 1))
+        assertThatThrownBy(() -> ClusterKit.of(node, 1))
                 .hasMessageContaining(
                         "the rate limit [provider] is declared with 5 calls in PT1S, and in Refund with 1 calls in PT1M");
     }
@@ -817,7 +808,7 @@ class RateLimitsTest {
 
     @Test
     void a_limit_on_an_ask_is_not_ignored() {
-        app = ApplicationKit.of(Node.named("shop").entity(Misplaced.class, Misplaced::new), 1);
+        app = ClusterKit.of(ClusterKit.application().entity(Misplaced.class, Misplaced::new), 1);
 
         WorkflowStatus status = app.await(app.entity(Misplaced.class, "a").ask(Misplaced.start(new Plan("a"))));
 
@@ -848,8 +839,8 @@ class RateLimitsTest {
         return provider.apply(order);
     }
 
-    private Node.Builder release(Consumer<WorkflowStep<Plan, String>> options) {
-        return Node.named("shop")
+    private ClusterKit.Application release(Consumer<WorkflowStep<Plan, String>> options) {
+        return ClusterKit.application()
                 .entity(
                         Payment.class,
                         () -> new Payment(options),
@@ -857,7 +848,7 @@ class RateLimitsTest {
     }
 
     private void run(Consumer<WorkflowStep<Plan, String>> options) {
-        app = ApplicationKit.of(release(options), 1);
+        app = ClusterKit.of(release(options), 1);
     }
 
     private static List<String> orders(int count) {

@@ -1,15 +1,7 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.Effect;
-import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.Persisted;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Waiting;
-import dev.muster.sharding.Workflow;
-import dev.muster.sharding.WorkflowStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,8 +115,8 @@ class ErasingMessagesTest {
 
     private final List<Integer> erased = new ArrayList<>();
     private boolean isBroken;
-    private final ApplicationKit app = ApplicationKit.of(
-            Node.named("bank")
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
                     .entity(Account.class, () -> new Account(erased))
                     .entity(Bank.class, () -> new Bank(() -> isBroken))
                     .entity(Purchase.class, Purchase::new)

@@ -1,18 +1,15 @@
-package dev.muster.runtime;
+package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.WorkflowStep;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What {@link ApplicationKit#settle} waits for and reports when workflows have loops, branches and children. */
+/** What {@link ClusterKit#settle} waits for and reports when workflows have loops, branches and children. */
 class SettleWorkflowGraphsTest {
     private static final Duration DAY = Duration.ofDays(1);
 
@@ -57,25 +54,25 @@ class SettleWorkflowGraphsTest {
         }
     }
 
-    private static <W extends Workflow<W, Plan>> ApplicationKit start(Node.Builder node, Class<W> type) {
-        ApplicationKit app = ApplicationKit.of(node, 1);
+    private static <W extends Workflow<W, Plan>> ClusterKit start(ClusterKit.Application node, Class<W> type) {
+        ClusterKit app = ClusterKit.of(node, 1);
         app.entity(type, "1").await(Workflow.<W, Plan>start(new Plan(0)));
         return app;
     }
 
-    private static <W extends Workflow<W, Plan>> Phase phaseOf(ApplicationKit app, Class<W> type) {
+    private static <W extends Workflow<W, Plan>> Phase phaseOf(ClusterKit app, Class<W> type) {
         return app.entity(type, "1").await(Workflow.<W, Plan>status()).phase();
     }
 
-    private static Node.Builder purchases(Duration deadline) {
-        return Node.named("shop")
+    private static ClusterKit.Application purchases(Duration deadline) {
+        return ClusterKit.application()
                 .entity(Review.class, Review::new)
                 .entity(Purchase.class, () -> new Purchase(deadline));
     }
 
     @Test
     void waits_for_the_pause_of_each_item() {
-        try (ApplicationKit app = start(Node.named("shop").entity(Batch.class, Batch::new), Batch.class)) {
+        try (ClusterKit app = start(ClusterKit.application().entity(Batch.class, Batch::new), Batch.class)) {
             app.settle();
 
             assertThat(phaseOf(app, Batch.class)).isEqualTo(Phase.DONE);
@@ -84,7 +81,7 @@ class SettleWorkflowGraphsTest {
 
     @Test
     void waits_for_the_pause_in_each_pass_of_a_loop() {
-        try (ApplicationKit app = start(Node.named("shop").entity(Poll.class, Poll::new), Poll.class)) {
+        try (ClusterKit app = start(ClusterKit.application().entity(Poll.class, Poll::new), Poll.class)) {
             app.settle();
 
             assertThat(phaseOf(app, Poll.class)).isEqualTo(Phase.DONE);
@@ -93,7 +90,7 @@ class SettleWorkflowGraphsTest {
 
     @Test
     void waits_for_the_deadline_of_a_parent_whose_child_gets_no_signal() {
-        try (ApplicationKit app = start(purchases(Duration.ofDays(7)), Purchase.class)) {
+        try (ClusterKit app = start(purchases(Duration.ofDays(7)), Purchase.class)) {
             app.settle();
 
             assertThat(phaseOf(app, Purchase.class)).isEqualTo(Phase.UNDONE);
@@ -103,7 +100,7 @@ class SettleWorkflowGraphsTest {
 
     @Test
     void reports_that_a_parent_waits_for_a_child_that_waits_for_a_signal() {
-        try (ApplicationKit app = start(purchases(Duration.ofSeconds(Long.MAX_VALUE)), Purchase.class)) {
+        try (ClusterKit app = start(purchases(Duration.ofSeconds(Long.MAX_VALUE)), Purchase.class)) {
             assertThatThrownBy(app::settle)
                     .hasMessageContainingAll(
                             "Purchase [1] waits for its child ",
@@ -114,7 +111,7 @@ class SettleWorkflowGraphsTest {
 
     @Test
     void reports_each_stuck_branch_with_its_own_failure() {
-        try (ApplicationKit app = start(Node.named("shop").entity(Checkout.class, Checkout::new), Checkout.class)) {
+        try (ClusterKit app = start(ClusterKit.application().entity(Checkout.class, Checkout::new), Checkout.class)) {
             assertThatThrownBy(app::settle)
                     .hasMessageContainingAll(
                             "is STUCK at the step [prepare/charge]",
