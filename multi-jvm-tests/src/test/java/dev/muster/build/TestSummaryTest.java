@@ -64,6 +64,18 @@ class TestSummaryTest {
     }
 
     @Test
+    void lists_the_classes_that_need_the_most_cpu_time() throws IOException {
+        new ClassCost(900, 0, 0).write(root.resolve("swim/target/test-costs/a.Cheap"));
+        new ClassCost(12_340, 7, 3).write(root.resolve("store/server/target/test-costs/a.Costly"));
+
+        assertThat(printed().lines())
+                .startsWith(
+                        "The classes that need the most CPU time, with their actor systems and child JVMs:",
+                        "    12.3 s    7 systems   3 JVMs  store/server  Costly",
+                        "     0.9 s    0 systems   0 JVMs  swim  Cheap");
+    }
+
+    @Test
     void reports_of_earlier_builds_do_not_count() throws IOException {
         Path old =
                 report("swim/target/surefire-reports", "TEST-a.Gone.xml", "<testcase name='old' classname='a.Gone'/>");

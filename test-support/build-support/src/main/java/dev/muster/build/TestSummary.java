@@ -26,9 +26,9 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * Reads the Surefire and Failsafe reports of a build and prints the slowest tests, the tests that passed only on a
- * rerun, and the skipped tests with their reasons. Maven runs it early in the build, and it prints when Maven exits, so
- * the summary comes last in whatever order the modules finish, and also after a failure.
+ * Reads the reports of a build and prints the most expensive classes, the slowest tests, the tests that passed only on
+ * a rerun, and the skipped tests with their reasons. Maven runs it early in the build, and it prints when Maven exits,
+ * so the summary comes last in whatever order the modules finish, and also after a failure.
  *
  * <p>With {@code --require-smoke-tests} it instead checks at once that no integration test was skipped, for whatever
  * reason.
@@ -41,6 +41,7 @@ public final class TestSummary {
     private static final String REQUIRE_SMOKE_TESTS = "--require-smoke-tests";
 
     private final List<TestResult> results = new ArrayList<>();
+    private final Map<String, ClassCost> costs = new TreeMap<>();
 
     /**
      * The result of one test.
@@ -75,7 +76,7 @@ public final class TestSummary {
 
     private static void printAtExit(Path root, Instant buildStart) {
         // Maven closes this class loader and replaces System.out before it exits.
-        Class<?>[] unused = TestSummary.class.getNestMembers();
+        var unused = List.of(TestSummary.class.getNestMembers(), ClassCost.class);
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, Charset.defaultCharset());
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {
@@ -110,7 +111,12 @@ public final class TestSummary {
             String module =
                     root.relativize(directory.resolve("../..").normalize()).toString();
             for (Path report : listReportsSince(directory, buildStart)) {
-                summary.readReport(module, report);
+                String name = report.getFileName().toString();
+                if (directory.endsWith(ClassCost.DIRECTORY)) {
+                    summary.costs.put(suiteName(module, name), ClassCost.read(report));
+                } else if (name.startsWith("TEST-") && name.endsWith(".xml")) {
+                    summary.readReport(module, report);
+                }
             }
         }
         return summary;
@@ -123,17 +129,16 @@ public final class TestSummary {
     }
 
     private static boolean isReportDirectory(Path path) {
-        return path.endsWith("target/surefire-reports") || path.endsWith("target/failsafe-reports");
+        return path.endsWith("target/surefire-reports")
+                || path.endsWith("target/failsafe-reports")
+                || path.endsWith(ClassCost.DIRECTORY);
     }
 
     private static List<Path> listReportsSince(Path directory, Instant buildStart) throws IOException {
         List<Path> reports = new ArrayList<>();
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.sorted().toList()) {
-                String name = file.getFileName().toString();
-                if (name.startsWith("TEST-")
-                        && name.endsWith(".xml")
-                        && !Files.getLastModifiedTime(file).toInstant().isBefore(buildStart)) {
+                if (!Files.getLastModifiedTime(file).toInstant().isBefore(buildStart)) {
                     reports.add(file);
                 }
             }
@@ -161,7 +166,7 @@ public final class TestSummary {
     private static TestResult parseTestCase(String module, XMLStreamReader xml) throws XMLStreamException {
         String type = attribute(xml, "classname");
         String method = attribute(xml, "name");
-        String suite = module + "  " + type.substring(type.lastIndexOf('.') + 1);
+        String suite = suiteName(module, type);
         double seconds = Double.parseDouble("0" + attribute(xml, "time").replace(",", ""));
         Optional<String> flaky = Optional.empty();
         Optional<String> skipped = Optional.empty();
@@ -204,11 +209,16 @@ public final class TestSummary {
         return reason.isEmpty() ? NO_REASON : reason;
     }
 
+    private static String suiteName(String module, String className) {
+        return module + "  " + className.substring(className.lastIndexOf('.') + 1);
+    }
+
     private static String attribute(XMLStreamReader xml, String name) {
         return Optional.ofNullable(xml.getAttributeValue(null, name)).orElse("");
     }
 
     private void print(PrintStream out) {
+        printCosts(out);
         out.println("The slowest tests:");
         results.stream()
                 .sorted(Comparator.comparingDouble(TestResult::seconds).reversed())
@@ -230,6 +240,23 @@ public final class TestSummary {
             suites.forEach(suite -> out.println("  " + suite));
         });
         out.println("Tests that are tagged slow or chaos run only with -Pslow or -Pchaos; see CONTRIBUTING.md.");
+    }
+
+    private void printCosts(PrintStream out) {
+        if (costs.isEmpty()) {
+            return;
+        }
+        out.println("The classes that need the most CPU time, with their actor systems and child JVMs:");
+        costs.entrySet().stream()
+                .sorted(Comparator.comparingLong(entry -> -entry.getValue().cpuMillis()))
+                .limit(SLOWEST_COUNT)
+                .forEach(entry -> out.printf(
+                        Locale.ROOT,
+                        "  %6.1f s  %3d systems  %2d JVMs  %s%n",
+                        entry.getValue().cpuMillis() / 1000.0,
+                        entry.getValue().actorSystems(),
+                        entry.getValue().childJvms(),
+                        entry.getKey()));
     }
 
     private static void printSection(PrintStream out, String title, Map<String, String> reasons) {
