@@ -1,9 +1,12 @@
 package dev.muster.suites;
 
+import dev.muster.harness.WorkDirectory;
+import dev.muster.testkit.classpath.ClassPathOverlay;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -14,7 +17,7 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * The releases of Muster, whose stored data every later one must read. Each constant is the folder into which
- * {@link #unpack} extracts that commit's sources from the Git history, for {@code @ClusterTest(release = ...)}.
+ * {@link #unpack} puts a jar of that commit, for {@code @ClusterTest(release = ...)}.
  */
 final class FormerMuster {
     /** Has entities and replicated data, but no stored messages yet. */
@@ -32,6 +35,9 @@ final class FormerMuster {
     /** The only release whose nodes can serve beside current ones. */
     static final String PREVIOUS = "target/releases/d7d4f6ee";
 
+    /** A commit never changes, so all checkouts share its jar, like those of their dependencies. */
+    private static final Path CACHE = Path.of(System.getProperty("user.home"), ".m2", "muster-releases");
+
     private static final List<String> SOURCES = List.of(
             "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");
     private static final Pattern FILE = Pattern.compile("\\w+/src/main/(?:java|resources)/(.*[^/])");
@@ -39,11 +45,28 @@ final class FormerMuster {
 
     private FormerMuster() {}
 
-    /** Extracts the release's sources, or aborts the tests with the reason if the Git history lacks the commit. */
+    /** Aborts the tests with the reason if the release has to be compiled and the Git history lacks the commit. */
     static void unpack(String release) throws IOException, InterruptedException {
         Path folder = Path.of(release).toAbsolutePath();
         String commit = folder.getFileName().toString();
+        Path cached = CACHE.resolve(commit + "-java" + Runtime.version().feature() + ".jar");
+        WorkDirectory.deleteRecursively(folder);
         Files.createDirectories(folder);
+        if (!Files.exists(cached)) {
+            Path work = Files.createTempDirectory(Files.createDirectories(CACHE), commit);
+            try {
+                Path sources = work.resolve("sources");
+                extractSources(commit, sources);
+                Path jar = ClassPathOverlay.of(List.of(sources), work).jars().get(0);
+                Files.move(jar, cached, StandardCopyOption.ATOMIC_MOVE);
+            } finally {
+                WorkDirectory.deleteRecursively(work);
+            }
+        }
+        Files.copy(cached, folder.resolve("muster.jar"));
+    }
+
+    private static void extractSources(String commit, Path folder) throws IOException, InterruptedException {
         Path archive = folder.resolveSibling(commit + ".zip");
         List<String> command =
                 new ArrayList<>(List.of("git", "-C", "..", "archive", "--format=zip", "--output=" + archive, commit));

@@ -24,12 +24,6 @@ class UpgradeInFlightIT {
 
     private static final String LOCK = "bills";
 
-    @BeforeAll
-    static void prepare() throws IOException, InterruptedException, SQLException {
-        Views.clear("killed");
-        FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
-    }
-
     static void requireFinishedAfterRollingUpgrade(Cluster cluster, Repeats repeats) {
         cluster.awaitAllUp();
         ClusterNode n1 = cluster.node("n1");
@@ -51,15 +45,24 @@ class UpgradeInFlightIT {
         assertThat(acquireLock(n2)).isGreaterThan(formerToken);
     }
 
-    @Test
+    @Nested
     @Tag("slow")
-    @ClusterTest(
-            nodes = 1,
-            setup = WorkInFlight.Setup.class,
-            release = FormerMuster.WITH_WORKFLOWS,
-            jvmFlags = VIEWS + "killed")
-    void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
-        requireFinishedAfterKill(cluster, Repeats.NONE);
+    class FromOlderSqliteStores implements FromAnOlderStore {
+        @BeforeAll
+        static void prepare() throws IOException, InterruptedException, SQLException {
+            Views.clear("killed");
+            FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        }
+
+        @Test
+        @ClusterTest(
+                nodes = 1,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.WITH_WORKFLOWS,
+                jvmFlags = VIEWS + "killed")
+        void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
+            requireFinishedAfterKill(cluster, Repeats.NONE);
+        }
     }
 
     static void requireFinishedAfterKill(Cluster cluster, Repeats repeats) {
@@ -98,13 +101,13 @@ class UpgradeInFlightIT {
 
     @Nested
     @Tag("slow")
-    class OnPostgresql extends PostgresqlFixture implements OnEachStore {}
+    class OnPostgresql extends PostgresqlFixture implements OnEachStore, FromAnOlderStore {}
 
     interface OnEachStore {
         @BeforeAll
         static void prepareStore() throws IOException, InterruptedException, SQLException {
-            Views.clear("rolled", "killed", "killed_older", "rolled_back");
-            FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+            Views.clear("rolled", "killed", "rolled_back");
+
             FormerMuster.unpack(FormerMuster.PREVIOUS);
         }
 
@@ -139,9 +142,16 @@ class UpgradeInFlightIT {
         default void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
             requireFinishedAfterRollback(cluster);
         }
+    }
+
+    interface FromAnOlderStore {
+        @BeforeAll
+        static void prepareOlderRelease() throws IOException, InterruptedException, SQLException {
+            Views.clear("killed_older");
+            FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+        }
 
         @Test
-        @Tag("slow")
         @ClusterTest(
                 nodes = 1,
                 setup = WorkInFlight.Setup.class,
