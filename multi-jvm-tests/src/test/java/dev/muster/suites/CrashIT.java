@@ -20,17 +20,6 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 5, formation = Formation.TOGETHER, entities = Ledger.class, setup = ActivationTracker.class)
 class CrashIT {
     @Test
-    @Tag("smoke")
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = ActivationTracker.class,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void survivors_take_over_when_the_oldest_node_with_the_shard_coordinator_crashes(Cluster cluster, History history) {
-        requireTakenOver(cluster, history, cluster.nodes("n1"));
-    }
-
-    @Test
     @Tag("slow")
     @ClusterTest(
             nodes = 3,
@@ -143,13 +132,21 @@ class CrashIT {
     }
 
     private static void requireTakenOver(Cluster cluster, History history, List<ClusterNode> killed) {
+        requireTakenOver(cluster, history, killed, () -> {}, () -> {});
+    }
+
+    /** @param afterKill runs before the nodes are started again */
+    static void requireTakenOver(
+            Cluster cluster, History history, List<ClusterNode> killed, Runnable beforeKill, Runnable afterKill) {
         cluster.awaitAllUp();
         List<ClusterNode> others = new ArrayList<>(cluster.nodes());
         others.removeAll(killed);
         try (Load load = Load.begin(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);
+            beforeKill.run();
             killed.forEach(ClusterNode::kill);
             load.use(others);
+            afterKill.run();
             cluster.awaitUp(others, Cluster.PATIENCE);
             load.awaitAcknowledged(cluster, 200);
 

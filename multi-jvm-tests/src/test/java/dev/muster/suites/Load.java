@@ -40,6 +40,9 @@ final class Load implements AutoCloseable {
     private static final long END_MILLIS =
             LedgerRequests.PATIENTLY.plus(CALL_RESERVE).multipliedBy(2).toMillis();
 
+    /** Distinguishes the senders of successive loads in one history. */
+    private final long startNanos = System.nanoTime();
+
     private final History history;
     private final Duration timeout;
     private final Duration pause;
@@ -209,7 +212,7 @@ final class Load implements AutoCloseable {
     }
 
     private void add(int client, ClusterNode node, String ledger) {
-        String sender = "client-" + client + "@" + node.name() + "-" + node.pid();
+        String sender = "client-" + client + "." + startNanos + "@" + node.name() + "-" + node.pid();
         long first = sequences
                 .computeIfAbsent(sender + " " + ledger, key -> new AtomicLong())
                 .getAndAdd(BURST);

@@ -2,7 +2,6 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.faults.FaultKind;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
@@ -25,11 +24,7 @@ class MessageOrderIT {
     private static final int SENDERS_EACH = 4;
     private static final long SOME = 2_000;
 
-    @Test
-    @Tag("smoke")
-    @ClusterTest(nodes = 2, setup = PassivatingTapesSetup.class, faults = FaultKind.RESET)
-    void every_tell_arrives_once_and_every_ask_is_answered_while_connections_are_reset(Cluster cluster)
-            throws InterruptedException {
+    static void requireAllDeliveredThroughResets(Cluster cluster) throws InterruptedException {
         tellAndCheck(cluster, () -> {
             for (int reset = 0; reset < 3; reset++) {
                 cluster.network().reset(cluster.node("n1"), cluster.node("n2"));

@@ -17,10 +17,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 /** Tests that each transfer runs completely and exactly once, or not at all, under node and network faults. */
 @ClusterTest(
@@ -36,28 +34,33 @@ class MoneyIT {
     private static final int AT_ONCE = 200;
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    @Test
-    @Tag("smoke")
-    @ClusterTest(
-            nodes = 3,
-            entities = {Account.class, Transfer.class},
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void transfers_in_flight_finish_once_after_a_node_is_killed(Cluster cluster) {
-        cluster.awaitAllUp();
-        ClusterNode client = cluster.node("n1");
-        BitSet acknowledged = new BitSet();
-        AtomicInteger begun = new AtomicInteger();
+    /** Starts transfers through one node, and remembers which were acknowledged. */
+    static final class Client {
+        private final ClusterNode node;
+        private final BitSet acknowledged = new BitSet();
+        private int begun;
 
-        // A transfer is acknowledged when it has started, so the latest ones are unfinished when the node dies.
-        cluster.await("transfers of both kinds are acknowledged", Cluster.PATIENCE, () -> {
-            sendThrough(client, begun.getAndAdd(AT_ONCE)).forEach(acknowledged::set);
-            return fewest(acknowledged) >= AT_ONCE / 2;
-        });
-        cluster.node("n2").kill();
-        sendThrough(client, begun.getAndAdd(AT_ONCE)).forEach(acknowledged::set);
-        cluster.awaitAllUp();
+        Client(ClusterNode node) {
+            this.node = node;
+        }
 
-        requireRightBooks(cluster, begun.get(), acknowledged);
+        /** A transfer is acknowledged when it has started, so the latest ones are unfinished on return. */
+        void startBothKinds(Cluster cluster) {
+            cluster.await("transfers of both kinds are acknowledged", Cluster.PATIENCE, () -> {
+                startMore();
+                return fewest(acknowledged) >= AT_ONCE / 2;
+            });
+        }
+
+        void startMore() {
+            sendThrough(node, begun).forEach(acknowledged::set);
+            begun += AT_ONCE;
+        }
+
+        void requireRightBooks(Cluster cluster) {
+            cluster.awaitAllUp();
+            MoneyIT.requireRightBooks(cluster, begun, acknowledged);
+        }
     }
 
     @Tag("chaos")

@@ -22,17 +22,6 @@ import org.junit.jupiter.api.Test;
 @ClusterTest(nodes = 5, entities = Ledger.class, setup = ActivationTracker.class)
 class RollingRestartIT {
     @Test
-    @Tag("smoke")
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = ActivationTracker.class,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void every_request_gets_a_reply_while_the_oldest_node_restarts(Cluster cluster, History history) {
-        requireAllAnswered(cluster, history, List.of(cluster.nodes("n1")));
-    }
-
-    @Test
     @Tag("chaos")
     void every_request_gets_a_reply_while_nodes_restart_one_at_a_time(Cluster cluster, History history) {
         requireAllAnswered(
@@ -47,6 +36,12 @@ class RollingRestartIT {
     }
 
     private static void requireAllAnswered(Cluster cluster, History history, List<List<ClusterNode>> restarted) {
+        restartUnderLoad(cluster, history, restarted);
+        Audit.requireValid(cluster, cluster.node("n1"), history);
+    }
+
+    /** Asserts that every request is answered. The caller checks the history. */
+    static void restartUnderLoad(Cluster cluster, History history, List<List<ClusterNode>> restarted) {
         cluster.awaitAllUp();
         try (Load load = Load.beginPatiently(history, cluster.nodes())) {
             load.awaitAcknowledged(cluster, 200);
@@ -73,7 +68,6 @@ class RollingRestartIT {
             cluster.note(load.toString());
             Audit.requireAnswered(load);
         }
-        Audit.requireValid(cluster, cluster.node("n1"), history);
     }
 
     private static Map<String, Integer> activationsSince(Cluster cluster, long beginNanos) {

@@ -37,9 +37,7 @@ class StoreFaultsIT {
     /** The outcome of a request, as its caller saw it. */
     record Outcome(String text) implements Serializable {}
 
-    @Test
-    @Tag("smoke")
-    void a_write_paused_across_a_takeover_is_rejected_and_its_caller_notified(Cluster cluster) {
+    static void requireStaleWriteRefusedBySqlite(Cluster cluster) {
         requireStaleWriteRefused(cluster, owner -> {
             String data = owner.call(node -> node.settings().storage().data().toString());
             JournalWriteLock lock = JournalWriteLock.take(Path.of(data));
@@ -60,6 +58,7 @@ class StoreFaultsIT {
         ClusterNode owner = cluster.ownerOf(Ledger.class, ID);
         ClusterNode heir = cluster.anyOther(owner);
 
+        long fencedBefore = owner.call(node -> JournalMetrics.of(node.system()).fencedWrites());
         Obstacle obstacle = before.apply(owner);
         owner.run(node -> tellOutcome(node, STALE_SENDER));
         cluster.await("the write is under way", Cluster.PATIENCE, obstacle.isMet());
@@ -82,7 +81,7 @@ class StoreFaultsIT {
                 .startsWith("WriteFailed")
                 .contains("FencedException: The write to [Ledger|one] was rejected");
         long fenced = owner.call(node -> JournalMetrics.of(node.system()).fencedWrites());
-        assertThat(fenced).isEqualTo(1);
+        assertThat(fenced).isEqualTo(fencedBefore + 1);
         assertThat(senders(heir)).startsWith("first").contains("second").doesNotContain(STALE_SENDER);
     }
 

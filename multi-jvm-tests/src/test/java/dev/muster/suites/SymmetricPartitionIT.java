@@ -58,21 +58,6 @@ class SymmetricPartitionIT {
     }
 
     @Nested
-    @Tag("smoke")
-    @ClusterTest(
-            nodes = 3,
-            entities = Ledger.class,
-            setup = ActivationTracker.class,
-            faults = FaultKind.PARTITION,
-            network = {NetworkMode.NFTABLES, NetworkMode.PROXY})
-    class LongerForOne {
-        @Test
-        void the_majority_takes_over_and_the_isolated_node_terminates_and_rejoins(Cluster cluster, History history) {
-            requireMajorityGoesOn(cluster, history, cluster.nodes("n1"), cluster.nodes("n2", "n3"));
-        }
-    }
-
-    @Nested
     @Tag("chaos")
     @ClusterTest(
             nodes = 5,
@@ -95,7 +80,7 @@ class SymmetricPartitionIT {
         }
     }
 
-    private static void requireMajorityGoesOn(
+    static void requireMajorityGoesOn(
             Cluster cluster, History history, List<ClusterNode> minority, List<ClusterNode> majority) {
         cluster.awaitAllUp();
         try (Load load = Load.begin(history, cluster.nodes())) {

@@ -1,5 +1,6 @@
 package dev.muster.suites.locks;
 
+import static dev.muster.suites.locks.LockHolder.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultKind;
@@ -28,27 +29,13 @@ class LocksIT {
     private static final Duration LONG_PAUSE = Duration.ofSeconds(30);
 
     @Test
-    @Tag("smoke")
-    void lock_and_leadership_of_a_killed_node_pass_to_other_nodes(Cluster cluster) {
-        ClusterNode holder = cluster.node("n3");
-        long token = holdAndLead(cluster, holder);
-        long term = holder.call(node -> CoordinationSetup.term().token());
-
-        holder.kill();
-
-        assertThat(acquire(cluster.node("n2"))).isGreaterThan(token);
-        awaitTermAfter(cluster, term);
-    }
-
-    @Test
     @Tag("chaos")
     void a_holder_resuming_from_a_long_pause_detects_the_loss_and_its_token_is_rejected(
             Cluster cluster, History history, @TempDir Path folder) throws SQLException {
         String url = "jdbc:sqlite:" + folder.resolve("bills.db");
         ClusterNode holder = cluster.node("n3");
         ClusterNode next = cluster.node("n2");
-        holdAndLead(cluster, holder);
-        long term = holder.call(node -> CoordinationSetup.term().token());
+        LockHolder former = LockHolder.holdAndLead(cluster, holder);
         assertThat(holder.<Boolean>call(
                         node -> CoordinationSetup.lock("bills").isHeld() && CoordinationSetup.bill(url)))
                 .isTrue();
@@ -56,8 +43,7 @@ class LocksIT {
         try (Contenders contenders = new Contenders(cluster, history)) {
             contenders.awaitProgress();
             pauseBetweenWrites(holder);
-            acquire(next);
-            awaitTermAfter(cluster, term);
+            former.requireSucceeded(next);
             cluster.during("the next holder writes", LONG_PAUSE, () -> next.call(node -> CoordinationSetup.bill(url)));
             holder.resume();
 
@@ -147,29 +133,6 @@ class LocksIT {
         cluster.await("the oldest leads", Cluster.PATIENCE, () -> oldest.call(node -> CoordinationSetup.hasSubject()));
         assertThat(youngest.<Boolean>call(node -> CoordinationSetup.term() == null))
                 .isTrue();
-    }
-
-    private static long holdAndLead(Cluster cluster, ClusterNode holder) {
-        cluster.awaitAllUp();
-        holder.run(CoordinationSetup::lead);
-        cluster.await("it leads", Cluster.PATIENCE, () -> holder.call(node -> CoordinationSetup.hasSubject()));
-        cluster.nodes("n1", "n2").forEach(other -> other.run(CoordinationSetup::lead));
-        return acquire(holder);
-    }
-
-    private static long acquire(ClusterNode on) {
-        return on.call(node -> CoordinationSetup.acquire(node, "bills", Cluster.PATIENCE));
-    }
-
-    private static void awaitTermAfter(Cluster cluster, long token) {
-        cluster.await(
-                "one of the others leads",
-                Cluster.PATIENCE,
-                () -> cluster.nodes("n1", "n2").stream()
-                                .filter(other -> other.call(node -> CoordinationSetup.hasSubject()
-                                        && CoordinationSetup.term().token() > token))
-                                .count()
-                        == 1);
     }
 
     /**
