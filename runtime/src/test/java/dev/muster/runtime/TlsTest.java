@@ -1,21 +1,17 @@
 package dev.muster.runtime;
 
+import static dev.muster.runtime.join.TestCertificates.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.runtime.join.PeerCertificates;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import dev.muster.runtime.join.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,28 +21,26 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests TLS between nodes with real certificates, which keytool issues from a test certificate authority. */
 @Tag("real-time")
 class TlsTest {
-    private static final String PASSWORD = "not-a-secret";
 
     @TempDir
     private static Path keys;
 
+    private static TestCertificates certificates;
     private static Node seed;
 
     @BeforeAll
     static void make_keys_and_start() throws Exception {
-        keytool("-genkeypair -alias ca -keyalg EC -dname CN=authority -ext bc:c -keystore ca.p12");
-        keytool("-exportcert -alias ca -rfc -file ca.pem -keystore ca.p12");
-        keytool("-importcert -noprompt -alias ca -file ca.pem -keystore trust.p12");
-        keytool("-genkeypair -alias node -keyalg EC -dname CN=node -keystore node.p12");
-        keytool("-certreq -alias node -file node.csr -keystore node.p12");
-        keytool("-gencert -alias ca -rfc -infile node.csr -outfile node.pem -keystore ca.p12");
-        keytool("-importcert -noprompt -alias ca -file ca.pem -keystore node.p12");
-        keytool("-importcert -noprompt -alias node -file node.pem -keystore node.p12");
-        keytool(
-                "-genkeypair -alias node -keyalg EC -dname CN=former -startdate -10d -validity 5 -keystore expired.p12");
-        keytool("-exportcert -alias node -file expired.pem -keystore expired.p12");
-        keytool("-genkeypair -alias stranger -keyalg EC -dname CN=stranger -keystore stranger.p12");
-        keytool("-importcert -noprompt -alias ca -file ca.pem -keystore stranger.p12");
+        certificates = new TestCertificates(keys);
+        certificates.found("authority");
+        certificates.found("other");
+        certificates.issue("node", "authority", "-validity 90");
+        certificates.issue("former", "authority", "-startdate -10d -validity 5");
+        certificates.issue("stranger", "other", "-validity 90");
+        Files.write(keys.resolve("trust.p12"), certificates.trustStore("authority"));
+        Files.write(keys.resolve("both.p12"), certificates.trustStore("authority", "other"));
+        Files.write(keys.resolve("node.p12"), certificates.keyStore("node"));
+        Files.write(keys.resolve("expired.p12"), certificates.keyStore("former"));
+        Files.write(keys.resolve("stranger.p12"), certificates.keyStore("stranger"));
         seed = Node.named("demo").tls(keysIn("node.p12")).start();
     }
 
@@ -66,8 +60,7 @@ class TlsTest {
     @Test
     void a_peer_whose_certificate_the_authority_has_not_signed_is_refused() {
         assertThatThrownBy(() -> Node.named("demo")
-                        .tls(new TlsSettings(
-                                keys.resolve("stranger.p12"), keys.resolve("stranger.p12"), () -> PASSWORD))
+                        .tls(new TlsSettings(keys.resolve("stranger.p12"), keys.resolve("both.p12"), () -> PASSWORD))
                         .seeds(seedAddress())
                         .joinTimeout(Duration.ofSeconds(2))
                         .start())
@@ -126,10 +119,7 @@ class TlsTest {
 
     @Test
     void the_message_for_a_rejected_certificate_has_its_subject_and_the_reason() throws Exception {
-        X509Certificate former;
-        try (InputStream file = Files.newInputStream(keys.resolve("expired.pem"))) {
-            former = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file);
-        }
+        X509Certificate former = certificates.certificate("former");
         Instant end = former.getNotAfter().toInstant();
 
         assertThat(PeerCertificates.describeRejection(former, null, end.plusSeconds(1), new CertificateException("no")))
@@ -148,19 +138,5 @@ class TlsTest {
 
     private static TlsSettings keysIn(String keyStore) {
         return new TlsSettings(keys.resolve(keyStore), keys.resolve("trust.p12"), () -> PASSWORD);
-    }
-
-    private static void keytool(String arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        command.add("-J-XX:TieredStopAtLevel=1");
-        command.addAll(List.of(arguments.split(" ", -1)));
-        command.addAll(List.of("-storepass", PASSWORD));
-        Process process = new ProcessBuilder(command)
-                .directory(keys.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isZero();
     }
 }

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /** Checks the dependency and purity rules across all modules with ArchUnit. */
 class ArchitectureTest {
-    private static final JavaClasses MUSTER = new ClassFileImporter()
+    /** Importing takes many seconds, so {@link ThreadOwnershipTest} uses this too. */
+    static final JavaClasses MUSTER = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("dev.muster");
 

@@ -8,7 +8,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnitAccess;
 import com.tngtech.archunit.core.domain.JavaConstructor;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import dev.muster.membership.threads.NodeThreads;
 import java.util.List;
 import java.util.Map;
@@ -39,14 +38,12 @@ class ThreadOwnershipTest {
 
     @Test
     void only_the_owner_and_the_listed_exceptions_create_threads_pools_and_timers() {
-        JavaClasses library = new ClassFileImporter()
-                .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                .importPackages(
-                        "dev.muster.membership",
-                        "dev.muster.sharding",
-                        "dev.muster.crdt",
-                        "dev.muster.persistence",
-                        "dev.muster.runtime");
+        JavaClasses library = ArchitectureTest.MUSTER.that(JavaClass.Predicates.resideInAnyPackage(
+                "dev.muster.membership..",
+                "dev.muster.sharding..",
+                "dev.muster.crdt..",
+                "dev.muster.persistence..",
+                "dev.muster.runtime.."));
 
         List<JavaCodeUnitAccess<?>> sites = findSites(library)
                 .filter(site -> !site.getOriginOwner().getPackageName().equals(NodeThreads.class.getPackageName()))

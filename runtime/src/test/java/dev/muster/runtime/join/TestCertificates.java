@@ -10,17 +10,18 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Creates certificate authorities and the certificates that they sign, using keytool. Each name is both the alias and
  * the common name.
  */
-final class TestCertificates {
-    static final String PASSWORD = "not-a-secret";
+public final class TestCertificates {
+    public static final String PASSWORD = "not-a-secret";
 
     private final Path all;
 
-    TestCertificates(Path folder) {
+    public TestCertificates(Path folder) {
         this.all = folder.resolve("all.p12");
     }
 
@@ -29,19 +30,19 @@ final class TestCertificates {
         return new TlsSettings(folder.resolve("node.p12"), folder.resolve("trust.p12"), () -> PASSWORD);
     }
 
-    void found(String authority) throws Exception {
+    public void found(String authority) throws Exception {
         generate(authority, "-ext bc:c -validity 3650");
     }
 
-    void issue(String name, String authority, String options) throws Exception {
+    public void issue(String name, String authority, String options) throws Exception {
         generate(name, "-signer " + authority + " " + options);
     }
 
-    X509Certificate certificate(String name) throws Exception {
+    public X509Certificate certificate(String name) throws Exception {
         return (X509Certificate) open().getCertificate(name);
     }
 
-    byte[] keyStore(String... names) throws Exception {
+    public byte[] keyStore(String... names) throws Exception {
         KeyStore store = empty();
         for (String name : names) {
             put(store, name, name);
@@ -56,7 +57,7 @@ final class TestCertificates {
         return bytes(store);
     }
 
-    byte[] trustStore(String... authorities) throws Exception {
+    public byte[] trustStore(String... authorities) throws Exception {
         KeyStore store = empty();
         for (String authority : authorities) {
             store.setCertificateEntry(authority, certificate(authority));
@@ -89,6 +90,9 @@ final class TestCertificates {
     private void generate(String name, String options) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(), "-J-XX:TieredStopAtLevel=1"));
+        // Protecting the store's entries would otherwise take most of the time.
+        Stream.of("keyPbe", "certPbe", "mac")
+                .forEach(use -> command.add("-J-Dkeystore.pkcs12." + use + "IterationCount=1"));
         command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-alias", name, "-dname", "CN=" + name));
         command.addAll(List.of("-keystore", all.toString(), "-storepass", PASSWORD));
         command.addAll(List.of(options.split(" ", -1)));
