@@ -25,11 +25,6 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
         this.target = target;
     }
 
-    /** Returns the reference without its checks, for calls that are not part of {@link EntityRef}. */
-    public EntityRef<E> target() {
-        return target;
-    }
-
     private void requireUsable() {
         run.requireUsable("sent a request to the entity [" + target.id() + "]");
     }
