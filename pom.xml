@@ -120,11 +120,18 @@
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
 
     <muster.nullaway>-XepOpt:NullAway:OnlyNullMarked=true</muster.nullaway>
-    <!-- The number of test JVMs that run in parallel. Each spends seconds of processor time on loading Pekko, so only
-         modules with many tests raise it. -->
+    <!-- The number of test JVMs that run in parallel. Each loads and compiles the same code again, so only runtime
+         raises it, beside which Maven has no other module to build. -->
     <muster.test.forks>1</muster.test.forks>
-    <!-- Test JVMs are short-lived and compete for processors, so the C2 compiler costs more time than it saves. -->
-    <muster.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</muster.test.jvm>
+    <!-- The C2 compiler costs more time than it saves, except in modules that consist mostly of simulations. There it
+         gets only the hottest methods, and inlines little. -->
+    <muster.test.jit>-XX:TieredStopAtLevel=1</muster.test.jit>
+    <muster.test.jit.simulations>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
+      -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000 -XX:MaxInlineLevel=4 -XX:FreqInlineSize=80
+      -XX:InlineSmallCode=600</muster.test.jit.simulations>
+    <!-- Without C2, the default code cache is so small that the JVM keeps evicting methods and compiling them again. -->
+    <muster.test.jvm>${muster.test.jit} -XX:ReservedCodeCacheSize=400m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC
+      -XX:MetaspaceSize=256m</muster.test.jvm>
     <!-- JDK 24 and later warn about native access (SQLite, Pekko's buffers) unless it is enabled. JDK 17 rejects
          the flags. -->
     <muster.test.native/>
@@ -838,14 +845,8 @@
       </build>
     </profile>
     <profile>
-      <!-- A build that skips tests neither compiles the benchmarks nor downloads the systems that they compare with. -->
+      <!-- Plain builds neither compile the benchmarks nor download the systems that they compare with. -->
       <id>benchmarks</id>
-      <activation>
-        <property>
-          <name>skipTests</name>
-          <value>!true</value>
-        </property>
-      </activation>
       <modules>
         <module>tools/benchmarks</module>
       </modules>

@@ -13,7 +13,6 @@
 
   <properties>
     <muster.module>dev.muster.membership</muster.module>
-    <muster.test.forks>3</muster.test.forks>
   </properties>
 
   <dependencies>

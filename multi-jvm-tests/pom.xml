@@ -13,7 +13,6 @@
 
   <properties>
     <muster.module>dev.muster.testkit</muster.module>
-    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencies>

@@ -13,7 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.sharding</muster.module>
-    <muster.test.forks>3</muster.test.forks>
+    <muster.test.jit>${muster.test.jit.simulations}</muster.test.jit>
   </properties>
 
   <dependencies>

@@ -14,7 +14,6 @@
 
   <properties>
     <muster.module>dev.muster.faults</muster.module>
-    <muster.test.forks>2</muster.test.forks>
   </properties>
 
   <dependencies>
