@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.StreamSupport;
@@ -39,6 +40,8 @@ class HandOffTest {
     private static final int ENTITIES = 40;
     private static final int SENDERS = 4;
     private static final long SOME = 4_000;
+    /** Is much shorter than a hand-off, and keeps the senders from occupying every core while a node starts. */
+    private static final Duration PAUSE = Duration.ofMillis(2);
 
     private final List<Site> sites = new ArrayList<>();
 
@@ -74,7 +77,8 @@ class HandOffTest {
         }
 
         static List<Long> of(int sender, String entity) {
-            return TAPES.computeIfAbsent(sender + " to " + entity, key -> new CopyOnWriteArrayList<>());
+            return TAPES.computeIfAbsent(
+                    sender + " to " + entity, key -> Collections.synchronizedList(new ArrayList<>()));
         }
     }
 
@@ -234,6 +238,7 @@ class HandOffTest {
                     }
                 }
                 entities.get(turn % 3).await(new Tape.Length(number));
+                LockSupport.parkNanos(PAUSE.toNanos());
             }
         }
 
@@ -253,7 +258,7 @@ class HandOffTest {
                 EntityRef<Tape> ref = entities.get(entity);
                 assertThat(Tape.of(number, ref.id()))
                         .as("from %s to %s", number, ref)
-                        .containsExactlyElementsOf(
+                        .isEqualTo(
                                 LongStream.rangeClosed(1, told[entity]).boxed().toList());
             }
         }

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -77,7 +78,7 @@ class WireBoundsTest {
                         number(BigInteger.TEN.pow(900), null),
                         number(null, new BigDecimal(BigInteger.ONE, 900)),
                         number(null, new BigDecimal(BigInteger.ONE, Integer.MAX_VALUE)))
-                .map(content -> Arguments.of(way, content)));
+                .map(content -> argumentsOf(way, content)));
     }
 
     static Stream<Arguments> beyond() {
@@ -90,7 +91,12 @@ class WireBoundsTest {
                         text(WireCodec.MAX_VALUE_BYTES),
                         text(17 << 20),
                         texts(16))
-                .map(content -> Arguments.of(way, content)));
+                .map(content -> argumentsOf(way, content)));
+    }
+
+    /** Names the content, because JUnit would otherwise turn megabytes of it into a display name. */
+    private static Arguments argumentsOf(Way way, Content content) {
+        return Arguments.of(way, Named.of("content", content));
     }
 
     static Stream<Way> allWays() {
