@@ -1,16 +1,14 @@
 package dev.muster.sharding;
 
 import static dev.muster.sharding.Programmable.run;
-import static dev.muster.sharding.ProgrammableNode.OUTBOX_LIMIT;
+import static dev.muster.sharding.ProgrammableCluster.OUTBOX_LIMIT;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
-import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Notes;
 import dev.muster.sharding.Programmable.Run;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,26 +16,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A full outbox delays requests without reordering them, and never blocks the work that would drain it. */
-@Tag("real-time")
 class BackPressureTest {
-    private static ProgrammableNode node;
-
-    @BeforeAll
-    static void start(@TempDir Path snapshots) {
-        node = ProgrammableNode.start(snapshots, TestNode.PATIENT);
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
-    }
+    @RegisterExtension
+    final ProgrammableCluster cluster = ProgrammableCluster.start(TestNode.PATIENT);
 
     @Test
     void two_full_outboxes_that_answer_each_other_both_drain() {
@@ -49,8 +34,8 @@ class BackPressureTest {
             Run credit = run(payee -> payee.send(pair.get(0), List.of(receipt)).thenDone());
             List<Run> messages = new ArrayList<>(List.of(failingUntil(isOpen)));
             messages.addAll(Collections.nCopies(3, credit));
-            node.run(pair.get(0), payer -> payer.send(pair.get(1), messages).thenDone());
-            node.run(
+            cluster.run(pair.get(0), payer -> payer.send(pair.get(1), messages).thenDone());
+            cluster.run(
                     pair.get(0),
                     payer -> payer.send("dead", Collections.nCopies(OUTBOX_LIMIT - 4, unanswerable()))
                             .thenDone());
@@ -58,7 +43,7 @@ class BackPressureTest {
 
         isOpen.set(true);
 
-        patiently().until(() -> receipts.get() == 6);
+        cluster.advanceUntil(() -> receipts.get() == 6);
     }
 
     @Test
@@ -66,7 +51,7 @@ class BackPressureTest {
         Run forward =
                 run(self -> self.send("full-witness", List.of(new Note("sent"))).thenDone());
 
-        node.run("full", self -> {
+        cluster.run("full", self -> {
             self.timers().after("timer", Duration.ZERO, forward);
             return self.send("dead", Collections.nCopies(OUTBOX_LIMIT, unanswerable()))
                     .thenSend(self.self(), forward)
@@ -74,7 +59,7 @@ class BackPressureTest {
                     .thenDone();
         });
 
-        node.awaitNotes("full-witness", "sent", "sent", "sent");
+        cluster.awaitNotes("full-witness", "sent", "sent", "sent");
     }
 
     @Test
@@ -82,7 +67,7 @@ class BackPressureTest {
         AtomicBoolean isOpen = new AtomicBoolean();
         AtomicInteger attempts = new AtomicInteger();
         fill("ordered", failingUntil(isOpen));
-        EntityRef<Programmable> entity = node.entity("ordered");
+        EntityRef<Programmable> entity = cluster.entity("ordered");
 
         entity.tell(run(self -> {
             attempts.incrementAndGet();
@@ -93,17 +78,17 @@ class BackPressureTest {
         entity.tell(new Note("tell"));
         CompletionStage<Void> once = entity.once("key").ask(new Note("once"), PATIENCE);
         CompletionStage<List<String>> read = entity.ask(new Notes());
-        patiently().until(() -> attempts.get() > 0);
+        cluster.advanceUntil(() -> attempts.get() > 0);
         isOpen.set(true);
 
-        assertThat(read).succeedsWithin(PATIENCE).isEqualTo(List.of("blocked", "tell", "once"));
-        assertThat(once).succeedsWithin(PATIENCE);
+        assertThat(cluster.kit().await(read)).isEqualTo(List.of("blocked", "tell", "once"));
+        cluster.kit().await(once);
     }
 
     @Test
     void a_blocked_request_fails_permanently_when_a_read_behind_it_nears_its_timeout() {
         fill("stalled", unanswerable());
-        EntityRef<Programmable> entity = node.entity("stalled");
+        EntityRef<Programmable> entity = cluster.entity("stalled");
         AtomicInteger replies = new AtomicInteger();
         Run blocked = run(self -> self.note("blocked")
                 .thenSend(self.other("dead"), new Note(""))
@@ -114,7 +99,7 @@ class BackPressureTest {
 
         CompletionStage<Void> asked = entity.ask(blocked);
         CompletionStage<Void> askedOnce = entity.once("key").ask(blocked, PATIENCE);
-        List<String> notes = EntityException.joinAndUnwrap(entity.ask(new Notes(), Duration.ofSeconds(6)));
+        List<String> notes = cluster.kit().await(entity.ask(new Notes(), Duration.ofSeconds(6)));
 
         assertThat(notes).isEmpty();
         for (CompletionStage<Void> failed : List.of(asked, askedOnce)) {
@@ -132,24 +117,24 @@ class BackPressureTest {
     void the_backlog_survives_a_restart_of_the_entity() {
         AtomicBoolean isOpen = new AtomicBoolean();
         fill("restarted", failingUntil(isOpen));
-        EntityRef<Programmable> entity = node.entity("restarted");
+        EntityRef<Programmable> entity = cluster.entity("restarted");
         entity.tell(run(self -> self.note("first")
                 .thenSend(self.other("restarted-receiver"), new Note(""))
                 .thenDone()));
         entity.tell(new Note("second"));
 
-        node.run(
+        cluster.run(
                 "intruder",
                 self -> self.send("restarted", List.of(failingUntil(isOpen))).thenDone());
-        patiently().until(() -> Collections.frequency(Programmable.ACTIVATIONS, "restarted") > 1);
+        cluster.advanceUntil(() -> Collections.frequency(Programmable.ACTIVATIONS, "restarted") > 1);
         isOpen.set(true);
 
-        node.awaitNotes("restarted", "first", "second");
+        cluster.awaitNotes("restarted", "first", "second");
     }
 
     /** Fills an outbox. Only the first message can ever be delivered, and its delivery makes room for one more. */
-    private static void fill(String id, Run first) {
-        node.run(
+    private void fill(String id, Run first) {
+        cluster.run(
                 id,
                 self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT - 1, unanswerable()))
                         .thenSend(self.other(id + "-receiver"), first)

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -102,6 +103,20 @@ class DurableStateTest {
     }
 
     @Test
+    void after_a_failed_erasure_the_entity_continues_from_its_stored_state() {
+        EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "kept");
+        shelf.await(new Shelf.Put(BOOK));
+        TestStates.FENCED.set(true);
+
+        assertThatExceptionOfType(WriteFailed.class)
+                .isThrownBy(() -> shelf.await(new Shelf.Clear()))
+                .withMessageContaining("the state store failed the write");
+
+        TestStates.FENCED.set(false);
+        await(() -> shelf.await(new Shelf.Look()).items().equals(List.of(BOOK)));
+    }
+
+    @Test
     void requests_queued_behind_a_failed_write_fail_immediately_without_effect() {
         EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "behind");
         shelf.await(new Shelf.Look());
@@ -137,8 +152,10 @@ class DurableStateTest {
         CompletableFuture<Integer> first = put(shelf);
         await(() -> gate.getNumberOfDependents() > 0);
         TestStates.GATE.set(CompletableFuture.completedFuture(null));
-        List<CompletableFuture<Integer>> waiting =
-                Stream.generate(() -> put(shelf)).limit(1000).toList();
+        List<CompletionStage<Stock>> reads =
+                Stream.generate(() -> shelf.ask(new Shelf.Look())).limit(990).toList();
+        List<CompletableFuture<Integer>> writes =
+                Stream.generate(() -> put(shelf)).limit(10).toList();
 
         assertThat(put(shelf))
                 .failsWithin(1, TimeUnit.MINUTES)
@@ -149,8 +166,9 @@ class DurableStateTest {
         gate.complete(null);
 
         assertThat(first).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1);
-        assertThat(waiting.get(999)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1001);
-        assertThat(put(shelf)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1002);
+        assertThat(reads).allSatisfy(read -> assertThat(read).succeedsWithin(1, TimeUnit.MINUTES));
+        assertThat(writes.get(9)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(11);
+        assertThat(put(shelf)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(12);
     }
 
     @Test
@@ -193,15 +211,6 @@ class DurableStateTest {
         shelf.await(new Shelf.Count("asked"));
 
         await(() -> stock(shelf).equals(Optional.of(new Stock(List.of(), 7))));
-    }
-
-    @Test
-    void an_entity_sends_itself_a_request() {
-        EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "nudged");
-
-        shelf.await(new Shelf.Nudge());
-
-        await(() -> stock(shelf).equals(Optional.of(new Stock(List.of(new Book("nudged nudged")), 0))));
     }
 
     private static CompletableFuture<Integer> put(EntityRef<Shelf> shelf) {

@@ -141,6 +141,18 @@ class EntityKitTest {
     }
 
     @Test
+    void an_entity_is_erased_although_its_reply_function_throws() {
+        EntityKit<Diary> diary = EntityKit.of(Diary::new, "d");
+        diary.ask(new Diary.Write("secret"));
+
+        assertThatExceptionOfType(EntityFailed.class)
+                .isThrownBy(() -> diary.ask(new Diary.BurnBadly()))
+                .withMessageContaining("burnt fingers");
+
+        assertThat(diary.ask(new Diary.Read()).reply().texts()).isEmpty();
+    }
+
+    @Test
     void an_entity_that_stores_nothing_has_no_state() {
         assertThatIllegalStateException()
                 .isThrownBy(gadget::state)

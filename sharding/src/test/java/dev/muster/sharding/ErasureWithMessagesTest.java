@@ -2,13 +2,11 @@ package dev.muster.sharding;
 
 import static dev.muster.sharding.Programmable.run;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
-import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Erase;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,29 +14,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code forget()} combined with stored messages, reply handlers, reminders and remembered entities. */
-@Tag("real-time")
 class ErasureWithMessagesTest {
-    private static ProgrammableNode node;
-
-    @BeforeAll
-    static void start(@TempDir Path snapshots) {
-        node = ProgrammableNode.start(snapshots, TestNode.PATIENT.withRemember(Remember.ENTITIES));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
-    }
+    @RegisterExtension
+    final ProgrammableCluster cluster = ProgrammableCluster.start(TestNode.PATIENT.withRemember(Remember.ENTITIES));
 
     enum Call {
         ASK,
@@ -50,10 +35,10 @@ class ErasureWithMessagesTest {
     @EnumSource
     void a_request_sent_after_a_delayed_erasure_reaches_the_new_entity(Call call) {
         String id = "closed-" + call;
-        node.run(
+        cluster.run(
                 id + "-payer", payer -> payer.send(id, List.of(new Note("old"))).thenDone());
-        node.awaitNotes(id, "old");
-        EntityRef<Programmable> entity = node.entity(id);
+        cluster.awaitNotes(id, "old");
+        EntityRef<Programmable> entity = cluster.entity(id);
 
         CompletionStage<Void> erased = switch (call) {
             case ASK -> entity.ask(new Erase());
@@ -65,8 +50,8 @@ class ErasureWithMessagesTest {
         };
         entity.await(new Note("new"));
 
-        assertThat(erased).succeedsWithin(PATIENCE);
-        assertThat(node.notes(id)).containsExactly("new");
+        cluster.kit().await(erased);
+        assertThat(cluster.notes(id)).containsExactly("new");
     }
 
     @Test
@@ -76,20 +61,21 @@ class ErasureWithMessagesTest {
         // The payer cannot settle its message, which keeps the erasure waiting.
         Run unsettled = run(receiver -> receiver.note("old").thenDone())
                 .whenAnswered(payer -> isOpen.get() ? payer.done() : null);
-        node.run("mixed-payer", payer -> payer.send("mixed", List.of(unsettled)).thenDone());
-        node.awaitNotes("mixed", "old");
-        node.entity("mixed").tell(run(self -> {
+        cluster.run(
+                "mixed-payer", payer -> payer.send("mixed", List.of(unsettled)).thenDone());
+        cluster.awaitNotes("mixed", "old");
+        cluster.entity("mixed").tell(run(self -> {
             attempts.incrementAndGet();
             return self.erase();
         }));
-        patiently().until(() -> attempts.get() > 0);
+        cluster.advanceUntil(() -> attempts.get() > 0);
 
-        node.run(
+        cluster.run(
                 "mixed-closer",
                 closer -> closer.send("mixed", List.of(new Note("new"))).thenDone());
         isOpen.set(true);
 
-        node.awaitNotes("mixed", "new");
+        cluster.awaitNotes("mixed", "new");
     }
 
     @Test
@@ -97,56 +83,57 @@ class ErasureWithMessagesTest {
         AtomicBoolean isOpen = new AtomicBoolean();
         AtomicInteger deliveries = new AtomicInteger();
         Run slowPayOut = run(bank -> deliveries.incrementAndGet() > 0 && isOpen.get() ? bank.done() : null);
-        node.run(
+        cluster.run(
                 "leaver",
                 self -> self.note("old")
                         .thenSend(self.other("leaver-bank"), slowPayOut)
                         .thenSend(self.self(), new Erase())
                         .thenDone());
-        node.run("bystander", self -> self.send("leaver", List.of(new Erase())).thenDone());
-        patiently().until(() -> deliveries.get() >= 3);
+        cluster.run(
+                "bystander", self -> self.send("leaver", List.of(new Erase())).thenDone());
+        cluster.advanceUntil(() -> deliveries.get() >= 3);
 
         isOpen.set(true);
 
-        patiently().until(() -> node.unanswered("bystander") == 0);
-        assertThat(node.notes("bystander")).as("rejections").isEmpty();
-        node.awaitNotes("leaver");
+        cluster.kit().settle();
+        assertThat(cluster.notes("bystander")).as("rejections").isEmpty();
+        cluster.awaitNotes("leaver");
     }
 
     @Test
     void a_reply_handler_erases_its_entity() {
-        node.run(
+        cluster.run(
                 "reply",
                 self -> self.note("old")
                         .thenSend(self.other("bank"), acknowledged().whenAnswered(Programmable::erase))
                         .thenDone());
 
-        node.awaitNotes("reply");
+        cluster.awaitNotes("reply");
     }
 
     @Test
     void a_reply_handler_that_erases_lets_the_messages_behind_it_leave_first() {
-        node.run(
+        cluster.run(
                 "behind",
                 self -> self.note("old")
                         .thenSend(self.other("behind-bank"), acknowledged().whenAnswered(Programmable::erase))
                         .thenSend(self.other("behind-bank"), new Note("statement"))
                         .thenDone());
 
-        node.awaitNotes("behind");
-        assertThat(node.notes("behind-bank")).containsExactly("statement");
+        cluster.awaitNotes("behind");
+        assertThat(cluster.notes("behind-bank")).containsExactly("statement");
     }
 
     @Test
     void two_reply_handlers_that_erase_do_not_wait_for_each_other() {
-        node.run(
+        cluster.run(
                 "twice",
                 self -> self.note("old")
                         .thenSend(self.other("bank-1"), acknowledged().whenAnswered(Programmable::erase))
                         .thenSend(self.other("bank-2"), acknowledged().whenAnswered(Programmable::erase))
                         .thenDone());
 
-        node.awaitNotes("twice");
+        cluster.awaitNotes("twice");
     }
 
     @Test
@@ -159,39 +146,39 @@ class ErasureWithMessagesTest {
                     ? self.forget().thenDone()
                     : self.note("kept").thenDone();
         });
-        node.run(
+        cluster.run(
                 "changed",
                 self -> self.send("changed-bank", List.of(payOut, failingUntil(isOpen)))
                         .thenDone());
-        patiently().until(() -> decisions.get() > 1);
+        cluster.advanceUntil(() -> decisions.get() > 1);
 
-        node.entity("changed").await(new Note("deposit"));
-        assertThat(node.entity("changed").ask(failingUntil(isOpen))).failsWithin(PATIENCE);
+        cluster.entity("changed").await(new Note("deposit"));
+        assertThat(cluster.entity("changed").ask(failingUntil(isOpen))).failsWithin(PATIENCE);
         isOpen.set(true);
 
-        node.awaitNotes("changed", "deposit", "kept");
+        cluster.awaitNotes("changed", "deposit", "kept");
     }
 
     @Test
     void a_message_to_itself_erases_the_entity() {
-        node.run(
+        cluster.run(
                 "self",
                 self -> self.note("old")
                         .thenSend(self.self(), new Note("older"))
                         .thenSend(self.self(), new Erase())
                         .thenDone());
 
-        node.awaitNotes("self");
+        cluster.awaitNotes("self");
     }
 
     @Test
     void an_erasure_that_would_block_its_own_messages_is_rejected() {
-        node.run(
+        cluster.run(
                 "knot",
                 self -> self.send("knot", List.of(new Erase(), new Note("later")))
                         .thenDone());
 
-        node.awaitNotes(
+        cluster.awaitNotes(
                 "knot",
                 "Programmable [knot] cannot be erased, because its own stored messages are waiting for this erasure",
                 "later");
@@ -206,7 +193,7 @@ class ErasureWithMessagesTest {
                 .toList();
         for (String id : ring) {
             String next = ring.get((ring.indexOf(id) + 1) % size);
-            node.run(
+            cluster.run(
                     id,
                     self -> self.note("old")
                             .thenSend(self.other(next), failingUntil(isOpen))
@@ -216,33 +203,33 @@ class ErasureWithMessagesTest {
 
         isOpen.set(true);
 
-        patiently().until(() -> ring.stream().allMatch(id -> node.unanswered(id) == 0));
-        assertThat(ring).filteredOn(id -> node.notes(id).isEmpty()).hasSize(size - 1);
+        cluster.kit().settle();
+        assertThat(ring).filteredOn(id -> cluster.notes(id).isEmpty()).hasSize(size - 1);
     }
 
     @Test
     void a_reminder_that_waits_to_erase_lets_other_reminders_fire() {
         AtomicBoolean isOpen = new AtomicBoolean();
-        node.run(
+        cluster.run(
                 "expiring",
                 self -> self.send("expiring-bank", List.of(failingUntil(isOpen)))
                         .remind("erase", Duration.ZERO, new Erase())
                         .remind("later", Duration.ofMillis(50), new Note("fired"))
                         .thenDone());
-        node.awaitNotes("expiring", "fired");
+        cluster.awaitNotes("expiring", "fired");
 
         isOpen.set(true);
 
-        node.awaitNotes("expiring");
+        cluster.awaitNotes("expiring");
     }
 
     @Test
     void a_receiver_that_queries_an_erased_sender_does_not_activate_it() {
-        node.run(
+        cluster.run(
                 "gone", self -> self.send("survivor", List.of(new Note("paid"))).thenDone());
-        node.entity("gone").await(new Erase());
+        cluster.entity("gone").await(new Erase());
 
-        node.entity("survivor").await(new Erase());
+        cluster.entity("survivor").await(new Erase());
 
         assertThat(Programmable.ACTIVATIONS).containsOnlyOnce("gone");
     }

@@ -107,6 +107,24 @@ class ErasureWithoutRevivalTest {
     }
 
     @Test
+    void an_exposed_query_that_writes_revives_the_entity_and_keeps_its_place() {
+        ClusterKit.Application exposing = ClusterKit.application()
+                .entity(Programmable.class, Programmable::new, REMEMBERED)
+                .exposeQueries("Note", "Notes");
+        try (ClusterKit kit = ClusterKit.of(exposing, 1)) {
+            EntityRef<Programmable> entity = kit.entity(Programmable.class, "dormant");
+            entity.await(new Programmable.Note("old"));
+            entity.await(new Programmable.Erase());
+
+            entity.tell(new Programmable.Note("first"));
+            entity.tell(new Programmable.Note("second"));
+
+            assertThat(entity.await(new Programmable.Notes())).containsExactly("first", "second");
+            assertThat(Programmable.ACTIVATIONS).filteredOn("dormant"::equals).hasSize(2);
+        }
+    }
+
+    @Test
     void a_request_revives_a_watched_entity_and_makes_it_remembered() {
         try (ClusterKit kit = ClusterKit.of(node(REMEMBERED), 1)) {
             EntityRef<Meter> meter = openMeter(kit);

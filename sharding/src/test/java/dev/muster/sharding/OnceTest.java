@@ -4,133 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A request with an idempotency key runs only once. */
 class OnceTest {
-    private static final Duration LONG = Duration.ofMinutes(1);
-    private static ActorTestKit node;
-    private static Sharding sharding;
-
-    @BeforeAll
-    static void start(@TempDir Path snapshots) {
-        node = TestNode.start(snapshots, Map.of());
-        EntitySettings brief =
-                TestNode.PATIENT.withPassivateAfter(Duration.ofMillis(200)).withSnapshotEvery(3);
-        sharding = Sharding.start(
-                node.system(),
-                List.of(
-                        new EntityType<>(Purse.class, Purse::new, brief),
-                        new EntityType<>(Shelf.class, Shelf::new, brief),
-                        new EntityType<>(Counter.class, Counter::new, brief),
-                        new EntityType<>(Gadget.class, Gadget::new, TestNode.PATIENT)),
-                ShardingSettings.defaults().withShards(8));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.shutdownTestKit();
-    }
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
+                    .entity(Purse.class, Purse::new)
+                    .entity(Shelf.class, Shelf::new)
+                    .entity(Gadget.class, Gadget::new),
+            1);
 
     @AfterEach
-    void mend() {
-        FencingJournal.FENCED.set(false);
-        FencingJournal.REFUSING.set(false);
-        FencingJournal.GATE.getAndSet(CompletableFuture.completedFuture(null)).complete(null);
+    void close() {
+        app.close();
     }
 
-    private static EntityRef<Purse> purse(String id) {
-        return sharding.entity(Purse.class, id);
-    }
-
-    @Test
-    @Tag("real-time")
-    void a_repeated_request_gets_the_stored_reply() {
-        purse("a").await(new Purse.Deposit(100));
-        assertThat(purse("a").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
-        purse("a").await(new Purse.Deposit(5));
-
-        assertThat(purse("a").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
-
-        assertThat(purse("a").await(new Purse.Balance())).isEqualTo(75);
-        assertThat(purse("a").once("order-2").await(new Purse.Withdraw(30))).isEqualTo(45);
+    private EntityRef<Purse> purse(String id) {
+        return app.entity(Purse.class, id);
     }
 
     @Test
-    @Tag("real-time")
-    void a_repeated_request_gets_the_stored_rejection() {
-        assertThatExceptionOfType(RequestRejected.class)
-                .isThrownBy(() -> purse("b").once("order-1").await(new Purse.Withdraw(30)))
-                .withMessage("only 0 left");
-        purse("b").await(new Purse.Deposit(100));
-
-        assertThatExceptionOfType(RequestRejected.class)
-                .isThrownBy(() -> purse("b").once("order-1").await(new Purse.Withdraw(30)))
-                .withMessage("only 0 left");
-        assertThat(purse("b").await(new Purse.Balance())).isEqualTo(100);
-    }
-
-    @Test
-    @Tag("real-time")
-    void stored_replies_survive_passivation_with_and_without_a_snapshot() {
-        assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
-        Awaitility.await().atMost(LONG).until(() -> Purse.GONE.remove("c"));
-        assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
-        for (int i = 0; i < 10; i++) {
-            purse("c").await(new Purse.Deposit(1));
-        }
-        Awaitility.await().atMost(LONG).until(() -> Purse.GONE.remove("c"));
-
-        assertThat(purse("c").once("first").await(new Purse.Deposit(1))).isEqualTo(1);
-
-        assertThat(purse("c").await(new Purse.Balance())).isEqualTo(11);
-    }
-
-    @Test
-    @Tag("real-time")
-    void a_retry_after_a_timeout_does_not_run_the_request_twice() {
-        purse("d").await(new Purse.Deposit(100));
-        FencingJournal.GATE.set(new CompletableFuture<>());
-        assertThat(purse("d").once("order-1").ask(new Purse.Withdraw(30), Duration.ofMillis(300)))
-                .failsWithin(LONG)
-                .withThrowableThat()
-                .withCauseInstanceOf(AskTimeout.class);
-        FencingJournal.GATE.get().complete(null);
-
-        assertThat(purse("d").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
-
-        assertThat(purse("d").await(new Purse.Balance())).isEqualTo(70);
-    }
-
-    @Test
-    @Tag("real-time")
-    void a_request_is_resent_until_its_write_succeeds() {
-        purse("e").await(new Purse.Deposit(100));
-        FencingJournal.REFUSING.set(true);
-        CompletableFuture<Long> left =
-                purse("e").once("order-1").ask(new Purse.Withdraw(30), LONG).toCompletableFuture();
-        assertThatExceptionOfType(EntityException.class)
-                .isThrownBy(() -> purse("e").await(new Purse.Deposit(1)));
-        FencingJournal.REFUSING.set(false);
-
-        assertThat(left.join()).isEqualTo(70);
-    }
-
-    @Test
-    @Tag("real-time")
     void nothing_is_stored_if_the_reply_cannot_be_computed() {
         purse("f").await(new Purse.Deposit(100));
 
@@ -141,7 +37,6 @@ class OnceTest {
     }
 
     @Test
-    @Tag("real-time")
     void a_key_of_another_request_type_or_with_a_future_timestamp_is_rejected() {
         purse("g").once("order-1").await(new Purse.Deposit(1));
 
@@ -150,24 +45,23 @@ class OnceTest {
                 .withMessage("Purse [g] has already used the idempotency key [order-1] for another request: Deposit");
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("g")
-                        .once("order-2", Instant.now().plus(Duration.ofDays(1)))
+                        .once("order-2", app.now().plus(Duration.ofDays(1)))
                         .await(new Purse.Withdraw(1)))
                 .withMessageContaining("the clocks of the nodes differ");
     }
 
     @Test
-    @Tag("real-time")
     void once_works_for_a_durable_entity_and_fails_for_one_that_stores_nothing() {
-        EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "s");
+        EntityRef<Shelf> shelf = app.entity(Shelf.class, "s");
         assertThat(shelf.once("k").await(new Shelf.Put(new Shelf.Book("one")))).isEqualTo(1);
         assertThat(shelf.await(new Shelf.Put(new Shelf.Book("two")))).isEqualTo(2);
-        Awaitility.await().atMost(LONG).until(() -> Shelf.PASSIVATED.contains("s=0"));
+        app.restart();
 
         assertThat(shelf.once("k").await(new Shelf.Put(new Shelf.Book("one")))).isEqualTo(1);
 
         assertThat(shelf.await(new Shelf.Look()).items()).hasSize(2);
         assertThatIllegalStateException()
-                .isThrownBy(() -> sharding.entity(Gadget.class, "g").once("k"))
+                .isThrownBy(() -> app.entity(Gadget.class, "g").once("k"))
                 .withMessageContaining("Gadget stores nothing");
     }
 

@@ -1,13 +1,7 @@
 package dev.muster.sharding;
 
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-
 /** An order that defers replies until it is paid, and sends each payment to a ledger. Its state is the total paid. */
 final class Order extends EventSourcedEntity<Order, Long, Order.Paid> {
-    /** The ids of the orders that have been passivated. */
-    static final Queue<String> GONE = new ConcurrentLinkedQueue<>();
-
     record Paid(long cents) {}
 
     record Pay(long cents) implements Request<Order, Long> {}
@@ -50,11 +44,6 @@ final class Order extends EventSourcedEntity<Order, Long, Order.Paid> {
     @Override
     protected Long apply(Long sum, Paid event) {
         return sum + event.cents();
-    }
-
-    @Override
-    protected void onPassivate() {
-        GONE.add(id());
     }
 
     /** Collects the bookings that it receives. */

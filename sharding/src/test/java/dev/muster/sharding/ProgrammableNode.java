@@ -11,14 +11,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/** A node that hosts {@link Programmable} entities, whose outboxes hold {@value #OUTBOX_LIMIT} messages. */
+/** A node that hosts {@link Programmable} entities. */
 record ProgrammableNode(ActorTestKit kit, Sharding sharding) implements AutoCloseable {
-    static final int OUTBOX_LIMIT = 1000;
     static final Duration PATIENCE = Duration.ofMinutes(1);
 
     static ProgrammableNode start(Path snapshots, EntitySettings settings) {
-        ActorTestKit kit = TestNode.start(snapshots, Map.of("muster.once.most", OUTBOX_LIMIT));
-        return on(kit, settings);
+        return on(TestNode.start(snapshots, Map.of()), settings);
     }
 
     static ProgrammableNode on(ActorTestKit kit, EntitySettings settings) {

@@ -17,12 +17,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.persistence.JournalProtocol.DeleteMessagesTo;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
 class ShardingTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static ActorTestKit kit;
     private static Sharding sharding;
 
@@ -52,6 +55,10 @@ class ShardingTest {
                         new EntityType<>(Counter.class, Counter::new, thrifty),
                         new EntityType<>(EntityKitTest.Picky.class, EntityKitTest.Picky::new, brief),
                         new EntityType<>(Gadget.class, Gadget::new, TestNode.PATIENT),
+                        new EntityType<>(Purse.class, Purse::new, brief),
+                        new EntityType<>(Diary.class, Diary::new, TestNode.PATIENT.withSnapshotEvery(3)),
+                        new EntityType<>(Order.class, Order::new, TestNode.PATIENT),
+                        new EntityType<>(Order.Ledger.class, Order.Ledger::new, TestNode.PATIENT),
                         new EntityType<>(Hermit.class, Hermit::new, TestNode.PATIENT),
                         new EntityType<>(Sleeper.class, Sleeper::new, TestNode.PATIENT)),
                 ShardingSettings.defaults().withShards(8));
@@ -103,12 +110,12 @@ class ShardingTest {
         for (int i = 0; i < 900; i++) {
             busy.await(new Counter.Add(1));
         }
-        long first = deletions.receiveMessage().toSequenceNr();
+        long first = nextDeletion(deletions, busy);
         // A slow snapshot store merges batches, so the first deletion may already cover all that is due.
         for (int i = 0; i < 60; i++) {
             busy.await(new Counter.Add(1));
         }
-        long second = deletions.receiveMessage().toSequenceNr();
+        long second = nextDeletion(deletions, busy);
 
         assertThat(first).isBetween(60L, 300L);
         assertThat(second).isBetween(first + 60, 360L);
@@ -280,6 +287,94 @@ class ShardingTest {
     }
 
     @Test
+    void a_keyed_retry_after_a_timeout_does_not_run_the_request_twice() {
+        purse("d").await(new Purse.Deposit(100));
+        FencingJournal.GATE.set(new CompletableFuture<>());
+        assertThat(purse("d").once("order-1").ask(new Purse.Withdraw(30), Duration.ofMillis(300)))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withCauseInstanceOf(AskTimeout.class);
+        FencingJournal.GATE.get().complete(null);
+
+        assertThat(purse("d").once("order-1").await(new Purse.Withdraw(30))).isEqualTo(70);
+
+        assertThat(purse("d").await(new Purse.Balance())).isEqualTo(70);
+    }
+
+    @Test
+    void a_keyed_request_is_resent_until_its_write_succeeds() {
+        purse("e").await(new Purse.Deposit(100));
+        FencingJournal.REFUSING.set(true);
+        CompletableFuture<Long> left =
+                purse("e").once("order-1").ask(new Purse.Withdraw(30), PATIENCE).toCompletableFuture();
+        assertThatExceptionOfType(EntityException.class)
+                .isThrownBy(() -> purse("e").await(new Purse.Deposit(1)));
+        FencingJournal.REFUSING.set(false);
+
+        assertThat(left.join()).isEqualTo(70);
+    }
+
+    @Test
+    void tells_from_a_handler_are_sent_only_if_its_write_commits() {
+        FencingJournal.REFUSING.set(true);
+        assertThatExceptionOfType(WriteFailed.class).isThrownBy(() -> order("a").await(new Order.Pay(1)));
+        FencingJournal.REFUSING.set(false);
+        assertThatExceptionOfType(EntityFailed.class)
+                .isThrownBy(() -> order("b").await(new Order.PayBadly(2)));
+
+        order("a").await(new Order.Pay(3));
+        order("b").await(new Order.Pay(4));
+
+        EntityRef<Order.Ledger> ledger = sharding.entity(Order.Ledger.class, "all");
+        Awaitility.await()
+                .atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(ledger.await(new Order.Ledger.Booked())).contains("a:3", "b:4"));
+        assertThat(ledger.await(new Order.Ledger.Booked())).doesNotContain("a:1", "b:2");
+    }
+
+    @Test
+    void a_handler_that_blocks_on_an_ask_still_gets_the_reply() {
+        assertThat(order("i").await(new Order.Impatient())).isEmpty();
+    }
+
+    @Test
+    void the_reply_follows_the_erasure_and_queued_requests_reach_the_new_entity_in_order() {
+        EntityRef<Diary> diary = sharding.entity(Diary.class, "burnt");
+        diary.await(new Diary.Write("secret"));
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        FencingJournal.GATE.set(gate);
+        CompletableFuture<Diary.Pages> burnt = diary.ask(new Diary.Burn()).toCompletableFuture();
+        List<CompletableFuture<Integer>> waiting = IntStream.rangeClosed(1, 50)
+                .mapToObj(i -> diary.ask(new Diary.Write("new " + i)).toCompletableFuture())
+                .toList();
+        await(() -> gate.getNumberOfDependents() > 0);
+        assertThat(burnt).isNotDone();
+
+        FencingJournal.GATE.set(CompletableFuture.completedFuture(null));
+        gate.complete(null);
+
+        assertThat(burnt).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(new Diary.Pages(List.of("secret")));
+        for (int i = 0; i < 50; i++) {
+            assertThat(waiting.get(i)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(i + 1);
+        }
+    }
+
+    @Test
+    void after_a_failed_erasure_the_entity_continues_from_its_stored_state() {
+        EntityRef<Diary> diary = sharding.entity(Diary.class, "kept");
+        diary.await(new Diary.Write("kept"));
+        FencingJournal.FENCED.set(true);
+
+        assertThatExceptionOfType(WriteFailed.class)
+                .isThrownBy(() -> diary.await(new Diary.Burn()))
+                .withMessageContaining("the journal failed the write");
+
+        FencingJournal.FENCED.set(false);
+        await(() -> diary.await(new Diary.Read()).texts().equals(List.of("kept")));
+    }
+
+    @Test
     void an_unreadable_journal_fails_the_caller_at_once() {
         FencingJournal.UNREADABLE.set(true);
         EntityRef<Counter> counter = sharding.entity(Counter.class, "unreadable");
@@ -426,6 +521,23 @@ class ShardingTest {
 
     private static CompletableFuture<Long> asked(EntityRef<Counter> counter) {
         return counter.ask(new Counter.Add(1), Duration.ofMinutes(5)).toCompletableFuture();
+    }
+
+    /** Skips the deletions of other entities, which may be published after their test has ended. */
+    private static long nextDeletion(TestProbe<DeleteMessagesTo> deletions, EntityRef<Counter> counter) {
+        return Stream.generate(deletions::receiveMessage)
+                .filter(deletion -> deletion.persistenceId().equals("Counter|" + counter.id()))
+                .findFirst()
+                .orElseThrow()
+                .toSequenceNr();
+    }
+
+    private static EntityRef<Purse> purse(String id) {
+        return sharding.entity(Purse.class, id);
+    }
+
+    private static EntityRef<Order> order(String id) {
+        return sharding.entity(Order.class, id);
     }
 
     private static void await(BooleanSupplier condition) {

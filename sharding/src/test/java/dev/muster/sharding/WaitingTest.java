@@ -5,121 +5,36 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Tests deferred replies, and the tells that a handler sends along with a write. */
-@Tag("real-time")
+/** Tests deferred replies. */
 class WaitingTest {
-    private static final Duration LONG = Duration.ofMinutes(1);
-    private static ActorTestKit node;
-    private static Sharding sharding;
-
     private final EntityKit<Order> kit = EntityKit.of(Order::new, "k");
 
-    @BeforeAll
-    static void start(@TempDir Path snapshots) {
-        node = TestNode.start(snapshots, Map.of());
-        sharding = Sharding.start(
-                node.system(),
-                List.of(
-                        new EntityType<>(
-                                Order.class, Order::new, TestNode.PATIENT.withPassivateAfter(Duration.ofMillis(200))),
-                        new EntityType<>(Order.Ledger.class, Order.Ledger::new, TestNode.PATIENT)),
-                ShardingSettings.defaults().withShards(8));
-    }
-
-    @AfterAll
-    static void stop() {
-        node.shutdownTestKit();
-    }
-
-    @AfterEach
-    void mend() {
-        FencingJournal.REFUSING.set(false);
-    }
-
-    private static CompletableFuture<Long> await(String id) {
-        return order(id).ask(new Order.AwaitPayment(), LONG).toCompletableFuture();
-    }
-
-    private static EntityRef<Order> order(String id) {
-        return sharding.entity(Order.class, id);
-    }
-
     @Test
-    void reply_all_completes_the_deferred_requests() {
-        List<CompletableFuture<Long>> buyers = List.of(await("two"), await("two"));
+    void reply_all_completes_every_deferred_request() {
+        List<Outcome<Long>> buyers = List.of(kit.ask(new Order.AwaitPayment()), kit.ask(new Order.AwaitPayment()));
 
-        assertThat(order("two").await(new Order.Pay(7))).isEqualTo(7);
+        assertThat(kit.ask(new Order.Pay(7)).reply()).isEqualTo(7);
 
-        assertThat(buyers).allSatisfy(buyer -> assertThat(buyer.join()).isEqualTo(7));
+        assertThat(buyers).extracting(Outcome::reply).containsExactly(7L, 7L);
     }
 
     @Test
     void reject_all_fails_every_deferred_request() {
-        CompletableFuture<Long> buyer = await("refused");
+        Outcome<Long> buyer = kit.ask(new Order.AwaitPayment());
 
-        assertThat(order("refused").await(new Order.GiveUp("sold out"))).isEqualTo(1);
+        assertThat(kit.ask(new Order.GiveUp("sold out")).reply()).isEqualTo(1);
 
-        assertThat(buyer)
-                .failsWithin(LONG)
-                .withThrowableThat()
-                .withCauseInstanceOf(RequestRejected.class)
-                .withMessageContaining("sold out");
-        assertThat(order("refused").await(new Order.GiveUp("again"))).isEqualTo(0);
+        assertThat(buyer.rejection()).contains("sold out");
+        assertThat(kit.ask(new Order.GiveUp("again")).reply()).isZero();
     }
 
     @Test
-    void a_deferred_request_survives_passivation_and_failure_of_the_entity() {
-        CompletableFuture<Long> buyer = await("patient");
-        Awaitility.await().atMost(LONG).until(() -> Order.GONE.contains("patient"));
-        assertThatExceptionOfType(EntityFailed.class)
-                .isThrownBy(() -> order("patient").await(new Order.PayBadly(5)));
-
-        order("patient").await(new Order.Pay(8));
-
-        assertThat(buyer.join()).isEqualTo(8);
-    }
-
-    @Test
-    void tells_from_a_handler_are_sent_only_if_its_write_commits() {
-        FencingJournal.REFUSING.set(true);
-        assertThatExceptionOfType(WriteFailed.class).isThrownBy(() -> order("a").await(new Order.Pay(1)));
-        FencingJournal.REFUSING.set(false);
-        assertThatExceptionOfType(EntityFailed.class)
-                .isThrownBy(() -> order("b").await(new Order.PayBadly(2)));
-
-        order("a").await(new Order.Pay(3));
-        order("b").await(new Order.Pay(4));
-
-        EntityRef<Order.Ledger> ledger = sharding.entity(Order.Ledger.class, "all");
-        Awaitility.await()
-                .atMost(LONG)
-                .untilAsserted(() ->
-                        assertThat(ledger.await(new Order.Ledger.Booked())).contains("a:3", "b:4"));
-        assertThat(ledger.await(new Order.Ledger.Booked())).doesNotContain("a:1", "b:2");
-    }
-
-    @Test
-    void a_handler_that_blocks_on_an_ask_still_gets_the_reply() {
-        assertThat(order("i").await(new Order.Impatient())).isEmpty();
-    }
-
-    @Test
-    void in_the_kit_a_deferred_outcome_completes_when_the_entity_replies() {
+    void a_deferred_outcome_completes_when_the_entity_replies() {
         Outcome<Long> buyer = kit.ask(new Order.AwaitPayment());
         assertThat(buyer.isAnswered()).isFalse();
         assertThatIllegalStateException()
@@ -137,7 +52,7 @@ class WaitingTest {
     }
 
     @Test
-    void in_the_kit_a_deferred_request_fails_at_the_ask_timeout() {
+    void a_deferred_request_fails_at_the_ask_timeout() {
         Outcome<Long> early = kit.ask(new Order.AwaitPayment());
         kit.restartAt(kit.now().plusSeconds(1));
         kit.advance(Duration.ofSeconds(1));
