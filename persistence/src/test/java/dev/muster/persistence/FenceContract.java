@@ -12,33 +12,44 @@ import java.util.UUID;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.testkit.javadsl.TestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the fencing that every Muster journal must provide when two nodes write the same persistence id. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class FenceContract {
     private ActorSystem first;
     private ActorSystem second;
     private TestKit here;
     private TestKit there;
     private String id;
+    private long fencedBefore;
+    private long writtenBefore;
 
     /** Returns the configuration that selects the journal under test. Systems that use it share one store. */
     protected abstract Config journal();
 
-    @BeforeEach
+    @BeforeAll
     void start() {
         first = startSystem();
         second = startSystem();
+    }
+
+    @BeforeEach
+    void prepare() {
         here = new TestKit(first);
         there = new TestKit(second);
         id = "id-" + UUID.randomUUID();
+        fencedBefore = JournalMetrics.of(first).fencedWrites();
+        writtenBefore = JournalMetrics.of(first).writtenEvents();
     }
 
-    @AfterEach
+    @AfterAll
     void stop() {
         PluginFixture.stop(first);
         PluginFixture.stop(second);
@@ -59,8 +70,8 @@ public abstract class FenceContract {
             assertThat(fenced.storedEpoch()).isGreaterThan(fenced.heldEpoch());
         });
         here.expectTerminated(stale);
-        assertThat(JournalMetrics.of(first).fencedWrites()).isEqualTo(1);
-        assertThat(JournalMetrics.of(first).writtenEvents()).isEqualTo(1);
+        assertThat(JournalMetrics.of(first).fencedWrites() - fencedBefore).isEqualTo(1);
+        assertThat(JournalMetrics.of(first).writtenEvents() - writtenBefore).isEqualTo(1);
         store(owner, there, "two");
         recovered(first, here, id, List.of("one", "two"));
     }
@@ -86,12 +97,13 @@ public abstract class FenceContract {
 
         store(other, here, "one");
 
-        assertThat(JournalMetrics.of(first).fencedWrites()).isZero();
-        assertThat(JournalMetrics.of(first).writtenEvents()).isEqualTo(1);
+        assertThat(JournalMetrics.of(first).fencedWrites() - fencedBefore).isZero();
+        assertThat(JournalMetrics.of(first).writtenEvents() - writtenBefore).isEqualTo(1);
     }
 
     @Test
     void a_journal_drops_stopped_writers_and_rejects_writes_without_a_fence() {
+        restart(); // The writers of other tests would count too.
         JournalMetrics metrics = JournalMetrics.of(first);
         List<ActorRef> many = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -114,10 +126,7 @@ public abstract class FenceContract {
     void stored_events_survive_reopening_the_store() {
         store(recovered(first, here, id, List.of()), here, "one");
         String stored = id;
-        TestKit.shutdownActorSystem(first);
-        TestKit.shutdownActorSystem(second);
-
-        start();
+        restart();
 
         assertThat(recovered(first, here, stored, List.of("one"))).isNotNull();
     }
@@ -174,6 +183,12 @@ public abstract class FenceContract {
 
         assertThat(cause).hasMessageContaining("those up to 3 were deleted because a newer snapshot covers them");
         assertThat(before.refusal(6)).isInstanceOf(FencedException.class);
+    }
+
+    private void restart() {
+        stop();
+        start();
+        prepare();
     }
 
     private ActorSystem startSystem() {

@@ -14,11 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorSystem;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 /** Tests the guarantees of the cluster record that every store must provide, using two actor systems as two nodes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class WitnessContract {
     private static final NodeId A = new NodeId("127.0.0.1", 1, Long.MIN_VALUE);
     private static final NodeId B = new NodeId("::1", 2, 7);
@@ -32,13 +34,13 @@ public abstract class WitnessContract {
     /** Returns the witness that a node with this actor system would use. */
     protected abstract Witness witness(ActorSystem system, String clusterName);
 
-    @BeforeEach
+    @BeforeAll
     void start() {
         firstSystem = PluginFixture.start(plugins());
         secondSystem = PluginFixture.start(plugins());
     }
 
-    @AfterEach
+    @AfterAll
     void stop() {
         PluginFixture.stop(firstSystem);
         PluginFixture.stop(secondSystem);

@@ -105,6 +105,8 @@ class SqliteCrashTest {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         return new ProcessBuilder(
                         java,
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
                         "-Dmuster.persistence.sqlite.synchronous=" + synchronous,
                         "-cp",
                         System.getProperty("java.class.path"),

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("real-time")
 class SqliteFenceTest extends FenceContract {
     @TempDir
-    Path folder;
+    static Path folder;
 
     @Override
     protected Config journal() {

@@ -22,11 +22,11 @@ class SqliteWitnessTest extends WitnessContract {
     private static final Duration SOON = Duration.ofMinutes(1);
 
     @TempDir
-    Path folder;
+    static Path shared;
 
     @Override
     protected Config plugins() {
-        return SqliteConfig.on(folder.resolve("journal.db"));
+        return SqliteConfig.on(shared.resolve("journal.db"));
     }
 
     @Override
@@ -35,7 +35,7 @@ class SqliteWitnessTest extends WitnessContract {
     }
 
     @Test
-    void the_first_write_of_a_member_that_outlived_the_record_restores_it() {
+    void the_first_write_of_a_member_that_outlived_the_record_restores_it(@TempDir Path folder) {
         ClusterRecord first =
                 new ClusterRecord(9, 7, new TreeSet<>(List.of(new NodeId("10.0.0.1", 25520, 1))), List.of());
         ClusterRecord second =
@@ -49,7 +49,7 @@ class SqliteWitnessTest extends WitnessContract {
 
     /** Later nodes may have other addresses, so they could not detect that the recorded members have terminated. */
     @Test
-    void a_cluster_record_is_dropped_once_no_process_has_the_file_open() {
+    void a_cluster_record_is_dropped_once_no_process_has_the_file_open(@TempDir Path folder) {
         SqliteSettings file = SqliteSettings.of(folder.resolve("journal.db"));
         NodeId node = new NodeId("10.0.0.1", 25520, 1);
         ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(List.of(node)), List.of());
@@ -71,7 +71,7 @@ class SqliteWitnessTest extends WitnessContract {
 
     /** Otherwise, seeds that each have their own file would each form a cluster. */
     @Test
-    void an_expired_record_counts_only_once_several_nodes_have_shared_the_file() {
+    void an_expired_record_counts_only_once_several_nodes_have_shared_the_file(@TempDir Path folder) {
         SqliteSettings file = SqliteSettings.of(folder.resolve("journal.db"));
         List<NodeId> nodes = List.of(new NodeId("10.0.0.1", 25520, 1), new NodeId("10.0.0.1", 25521, 2));
         List<Boolean> hasExpired = new ArrayList<>();
