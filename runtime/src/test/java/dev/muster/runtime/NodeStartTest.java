@@ -31,10 +31,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,17 +42,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NodeStartTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private Node seed;
-
-    @BeforeEach
-    void start() {
-        seed = Node.named("demo").web(0).start();
-    }
-
-    @AfterEach
-    void stop() {
-        seed.close();
-    }
+    @RegisterExtension
+    static final SharedNode SEED = new SharedNode(() -> Node.named("demo"));
 
     @Test
     void the_start_fails_if_the_node_stops_as_soon_as_it_is_up() {
@@ -72,22 +62,25 @@ class NodeStartTest {
 
     @Test
     void a_single_node_is_live_and_ready_and_publishes_metrics() throws Exception {
-        assertThat(seed.self().status()).isEqualTo(dev.muster.membership.Member.Status.UP);
-        assertThat(get("/live").statusCode()).isEqualTo(200);
-        await().atMost(PATIENCE)
-                .untilAsserted(
-                        () -> assertThat(get("/ready").body()).isEqualTo("{\"status\":\"ready\",\"failing\":[]}"));
-        assertThat(get("/metrics").body())
-                .contains("muster_members{status=\"up\"} 1", "muster_jvm_memory_used_bytes{area=\"heap\"}")
-                .containsPattern("muster_start_seconds [0-9.]+");
+        try (Node node = Node.named("demo").web(0).start()) {
+            assertThat(node.self().status()).isEqualTo(dev.muster.membership.Member.Status.UP);
+            assertThat(get(node, "/live").statusCode()).isEqualTo(200);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() ->
+                            assertThat(get(node, "/ready").body()).isEqualTo("{\"status\":\"ready\",\"failing\":[]}"));
+            assertThat(get(node, "/metrics").body())
+                    .contains("muster_members{status=\"up\"} 1", "muster_jvm_memory_used_bytes{area=\"heap\"}")
+                    .containsPattern("muster_start_seconds [0-9.]+");
 
-        seed.readiness().require("stock", () -> java.util.Optional.of("nothing \"left\""));
+            node.readiness().require("stock", () -> java.util.Optional.of("nothing \"left\""));
 
-        HttpResponse<String> answer = get("/ready");
-        assertThat(answer.statusCode()).isEqualTo(503);
-        assertThat(answer.body()).contains("{\"check\":\"stock\",\"detail\":\"nothing \\\"left\\\"\"}");
-        assertThat(get("/ready?exclude=journal-writable,stock").statusCode()).isEqualTo(200);
-        assertThat(get("/ready?exclude=lease").statusCode()).isEqualTo(503);
+            HttpResponse<String> answer = get(node, "/ready");
+            assertThat(answer.statusCode()).isEqualTo(503);
+            assertThat(answer.body()).contains("{\"check\":\"stock\",\"detail\":\"nothing \\\"left\\\"\"}");
+            assertThat(get(node, "/ready?exclude=journal-writable,stock").statusCode())
+                    .isEqualTo(200);
+            assertThat(get(node, "/ready?exclude=lease").statusCode()).isEqualTo(503);
+        }
     }
 
     @Test
@@ -124,6 +117,7 @@ class NodeStartTest {
 
     @Test
     void a_node_is_ready_once_it_has_started_and_has_all_replicated_data() {
+        Node seed = loneSeed();
         seed.counters().get("clicks").add(7);
         List<Readiness.Fault> early = new ArrayList<>();
         Node.Builder builder = Node.named("demo")
@@ -140,6 +134,7 @@ class NodeStartTest {
 
     @Test
     void two_nodes_form_one_cluster_and_one_can_leave() {
+        Node seed = loneSeed();
         try (Node second =
                 Node.named("demo").seeds(seed.self().node().address()).start()) {
             assertThat(second.membership().members()).hasSize(2);
@@ -219,6 +214,7 @@ class NodeStartTest {
     @Test
     @Tag("slow")
     void a_seed_of_another_cluster_fails_the_start() {
+        Node seed = loneSeed();
         assertThatThrownBy(() -> Node.named("shop")
                         .seeds(seed.self().node().address())
                         .joinTimeout(PATIENCE)
@@ -230,6 +226,7 @@ class NodeStartTest {
 
     @Test
     void a_seed_with_another_number_of_shards_fails_the_start() {
+        Node seed = loneSeed();
         assertThatThrownBy(() -> Node.named("demo")
                         .seeds(seed.self().node().address())
                         .shards(64)
@@ -268,6 +265,7 @@ class NodeStartTest {
 
     @Test
     void a_failed_start_leaves_nothing_open() throws IOException {
+        Node seed = loneSeed();
         int port = freePort();
         int web = freePort();
 
@@ -301,10 +299,12 @@ class NodeStartTest {
 
     @Test
     void close_is_idempotent() {
-        seed.close();
-        seed.close();
+        Node node = Node.named("demo").web(0).start();
 
-        assertThat(seed.system().whenTerminated().isCompleted()).isTrue();
+        node.close();
+        node.close();
+
+        assertThat(node.system().whenTerminated().isCompleted()).isTrue();
     }
 
     @Test
@@ -367,6 +367,13 @@ class NodeStartTest {
         }
     }
 
+    /** Returns the seed once the joiners of earlier tests have been removed. */
+    private static Node loneSeed() {
+        Node seed = SEED.get();
+        await().atMost(PATIENCE).until(() -> seed.membership().members().size() == 1);
+        return seed;
+    }
+
     private static Process fork(Class<?> program) throws IOException {
         return fork(program, "-XX:TieredStopAtLevel=1");
     }
@@ -386,8 +393,8 @@ class NodeStartTest {
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    private HttpResponse<String> get(String path) throws Exception {
-        return get(seed.webAddress().resolve(path));
+    private static HttpResponse<String> get(Node node, String path) throws Exception {
+        return get(node.webAddress().resolve(path));
     }
 
     private static HttpResponse<String> get(URI address) throws Exception {

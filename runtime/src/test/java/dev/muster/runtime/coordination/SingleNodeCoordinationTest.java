@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.SharedNode;
 import dev.muster.sharding.Overloaded;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,11 +20,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,21 +32,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("real-time")
 class SingleNodeCoordinationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static Node node;
+
+    @TempDir
+    static Path data;
+
+    @RegisterExtension
+    static final SharedNode NODE =
+            new SharedNode(() -> Node.named("locks").port(0).data(data).coordination());
+
+    private final Node node = NODE.get();
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     record Config(Set<String> hosts) {}
-
-    @BeforeAll
-    static void start(@TempDir Path data) {
-        node = Node.named("locks").port(0).data(data).coordination().start();
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
-    }
 
     @AfterEach
     void endThreads() {

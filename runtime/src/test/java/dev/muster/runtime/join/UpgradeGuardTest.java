@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.SharedNode;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.CommitNoticeActor;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node with the first version of the handshake, or without the role of a caretaker, stands in for one that is too
@@ -42,12 +44,18 @@ class UpgradeGuardTest {
     private static final int OLD_VERSION = 1;
     private static final int PREVIOUS_VERSION = 2;
 
-    private final Node member = builder().start();
+    @RegisterExtension
+    static final SharedNode MEMBER = new SharedNode(UpgradeGuardTest::builder);
+
+    private final Node member = MEMBER.get();
+    private boolean hasStoppedActor;
     private @Nullable ActorSystem oldSystem;
 
     @AfterEach
     void stop() {
-        member.close();
+        if (hasStoppedActor || oldSystem != null) {
+            MEMBER.discard();
+        }
         if (oldSystem != null) {
             ((ExtendedActorSystem) oldSystem).finalTerminate();
         }
@@ -97,15 +105,7 @@ class UpgradeGuardTest {
     }
 
     @Test
-    void an_old_node_that_has_joined_without_a_handshake_has_to_leave() {
-        Cluster old = joinWithoutRole();
-
-        await().atMost(PATIENCE).until(old::isTerminated);
-        await().atMost(PATIENCE).until(() -> member.membership().members().size() == 1);
-    }
-
-    @Test
-    void an_old_node_leaves_only_after_it_was_up() {
+    void an_old_node_that_has_joined_without_a_handshake_has_to_leave_once_it_is_up() {
         TestProbe<ClusterEvent.MemberEvent> probe = TestProbe.create(member.system());
         Cluster.get(system())
                 .subscribe(
@@ -121,6 +121,8 @@ class UpgradeGuardTest {
                 .allMatch(event -> event.member().address().equals(old.selfAddress()))
                 .map(event -> event.member().status())
                 .containsExactly(MemberStatus.up(), MemberStatus.leaving());
+        await().atMost(PATIENCE).until(old::isTerminated);
+        await().atMost(PATIENCE).until(() -> member.membership().members().size() == 1);
     }
 
     @Test
@@ -144,6 +146,7 @@ class UpgradeGuardTest {
     }
 
     private void stopActor(String name) {
+        hasStoppedActor = true;
         ActorRef actor = system().actorSelection("/system/" + name)
                 .resolveOne(PATIENCE)
                 .toCompletableFuture()
