@@ -118,6 +118,17 @@ class ConsumerKitTest {
     }
 
     @Test
+    void a_writer_cannot_end_the_transaction(@TempDir Path folder) throws SQLException {
+        ConsumerKit<Order, Order.Added> orders =
+                ConsumerKit.of(Order.class, Sql.in(database(folder), (event, connection) -> connection.commit()));
+        ann.ask(new Order.Add(1));
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> orders.read(ann))
+                .withMessageContaining("must not call commit()");
+    }
+
+    @Test
     void an_error_is_reported_with_the_key_of_its_event() {
         ConsumerKit<Order, Order.Added> mails = ConsumerKit.of(Order.class, event -> {
             throw new StackOverflowError();

@@ -254,23 +254,6 @@ class ConsumersTest {
     }
 
     @Test
-    void a_writer_cannot_end_the_transaction() throws Exception {
-        DataSource database = database();
-        try (Node node = start(builder()
-                .consumer("orders", Order.class, Sql.in(database, (event, connection) -> connection.commit())))) {
-            add(node, "o1", 1);
-
-            await().atMost(PATIENCE)
-                    .until(() ->
-                            !get(node.consumer("orders").status()).failures().isEmpty());
-            assertThat(get(node.consumer("orders").status()).failures().values())
-                    .singleElement()
-                    .asString()
-                    .contains("must not call commit()");
-        }
-    }
-
-    @Test
     void invalid_consumer_definitions_are_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> bills().consumer("bills", Order.class, event -> CompletableFuture.completedFuture(1)))
@@ -304,6 +287,7 @@ class ConsumersTest {
     private Node.Builder builder() {
         return Node.named("demo")
                 .data(data)
+                .shards(4)
                 .entity(Order.class, Order::new, PATIENT)
                 .entity(Bill.class, Bill::new, PATIENT);
     }

@@ -22,6 +22,11 @@ class InterruptedErasureSqliteTest extends InterruptedErasureContract {
                 SELECT RAISE(ABORT, 'the power is off') FROM allowance WHERE remaining < 0;
             END""";
 
+    /** Generates one query per table. It concatenates each column, which is much faster than reading rows. */
+    private static final String SELECTS = """
+            SELECT 'SELECT ' || group_concat('CAST(group_concat([' || c.name || ']) AS BLOB)') || ' FROM ' || t.name
+            FROM sqlite_master t, pragma_table_info(t.name) c WHERE t.type = 'table' GROUP BY t.name""";
+
     @TempDir
     private Path data;
 
@@ -52,8 +57,8 @@ class InterruptedErasureSqliteTest extends InterruptedErasureContract {
     @Override
     String readAllTables() throws SQLException {
         List<String> values = new ArrayList<>();
-        for (String table : query("SELECT name FROM sqlite_master WHERE type = 'table'")) {
-            values.addAll(query("SELECT * FROM " + table));
+        for (String select : query(SELECTS)) {
+            values.addAll(query(select));
         }
         return String.join("\n", values);
     }

@@ -107,7 +107,7 @@ abstract class NodeViewsContract {
 
     Node.Builder builder() {
         EntitySettings patient = EntitySettings.defaults().withAskTimeout(PATIENCE);
-        return withStore(Node.named("views").port(0))
+        return withStore(Node.named("views").port(0).shards(4))
                 .entity(Lot.class, Lot::new, patient)
                 .entity(Profile.class, Profile::new, patient)
                 .entity(Sale.class, Sale::new, patient);
