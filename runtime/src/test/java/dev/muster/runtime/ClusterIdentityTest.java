@@ -38,11 +38,6 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void nodes_find_each_other_through_the_store_and_one_of_them_starts_again_alone() {
-        requireRestartAlone(() -> shop().data(folder).discoverByStore().initialNodes(2));
-    }
-
-    @Test
     @Tag("slow")
     void nodes_find_each_other_through_postgresql_and_one_of_them_starts_again_alone() {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
@@ -52,7 +47,7 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void a_seed_with_a_copy_of_the_store_keeps_a_node_from_forming_a_second_cluster() throws IOException {
+    void nodes_find_each_other_through_the_store_and_no_copy_of_it_forms_a_second_cluster() throws IOException {
         Path original = folder.resolve("original");
         Path copy = Files.createDirectory(folder.resolve("copy"));
         requireRestartAlone(() -> shop().data(original).discoverByStore().initialNodes(2));

@@ -23,8 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,19 +38,13 @@ class ErasedEntityTest {
     @TempDir
     private Path data;
 
-    private Connection journal;
-    private Statement statement;
-
-    @BeforeEach
-    void open() throws SQLException {
-        confidants().start().close();
-        journal = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("journal.db"));
-        statement = journal.createStatement();
-    }
+    private @Nullable Connection journal;
 
     @AfterEach
     void close() throws SQLException {
-        journal.close();
+        if (journal != null) {
+            journal.close();
+        }
     }
 
     @Test
@@ -60,7 +54,7 @@ class ErasedEntityTest {
 
             node.entity(Confidant.class, "ann").await(new Forget());
 
-            assertThat(statement.executeQuery(SNAPSHOTS).getInt(1)).isZero();
+            assertThat(countSnapshots()).isZero();
             tell(node, "ann", 2);
         }
         try (Node node = confidants().start()) {
@@ -81,20 +75,18 @@ class ErasedEntityTest {
     void a_snapshot_saved_by_a_former_owner_after_the_erasure_is_ignored() throws Exception {
         try (Node node = confidants().start()) {
             tell(node, "ann", 3);
-            await().atMost(PATIENCE)
-                    .until(() -> statement.executeQuery(SNAPSHOTS).getInt(1) == 1);
-            statement.execute("CREATE TEMP TABLE stale AS SELECT * FROM snapshot");
+            await().atMost(PATIENCE).until(() -> countSnapshots() == 1);
+            statement().execute("CREATE TEMP TABLE stale AS SELECT * FROM snapshot");
             node.entity(Confidant.class, "ann").await(new Forget());
-            statement.execute("INSERT INTO snapshot SELECT * FROM stale");
+            statement().execute("INSERT INTO snapshot SELECT * FROM stale");
 
             assertThat(node.entity(Confidant.class, "ann").await(new Recall())).isEqualTo(new Secrets(List.of()));
 
-            await().atMost(PATIENCE)
-                    .until(() -> statement.executeQuery(SNAPSHOTS).getInt(1) == 0);
+            await().atMost(PATIENCE).until(() -> countSnapshots() == 0);
             tell(node, "ann", 1);
             node.entity(Confidant.class, "ann").await(new Forget());
             tell(node, "ann", 2);
-            statement.execute("INSERT INTO snapshot SELECT * FROM stale");
+            statement().execute("INSERT INTO snapshot SELECT * FROM stale");
         }
         try (Node node = confidants().start()) {
             assertThat(node.entity(Confidant.class, "ann").await(new Recall()))
@@ -122,10 +114,24 @@ class ErasedEntityTest {
         }
     }
 
+    /** Connects on first use, when a node has created the file. Closing the connection closes its statements. */
+    private Statement statement() throws SQLException {
+        if (journal == null) {
+            journal = DriverManager.getConnection("jdbc:sqlite:" + data.resolve("journal.db"));
+        }
+        return journal.createStatement();
+    }
+
+    private int countSnapshots() throws SQLException {
+        try (ResultSet rows = statement().executeQuery(SNAPSHOTS)) {
+            return rows.getInt(1);
+        }
+    }
+
     /** Returns the stored events and snapshots that list the remembered entities, as text. */
     private List<String> lists() throws SQLException {
         List<String> lists = new ArrayList<>();
-        try (ResultSet rows = statement.executeQuery("""
+        try (ResultSet rows = statement().executeQuery("""
                 SELECT payload FROM event JOIN entity USING (entity) WHERE persistence_id LIKE '$roster|%' AND payload IS NOT NULL
                 UNION ALL SELECT payload FROM snapshot WHERE persistence_id LIKE '$roster|%'""")) {
             while (rows.next()) {

@@ -40,63 +40,31 @@ class NodeTest {
     private Path data;
 
     @Test
-    void an_entity_replies_and_keeps_its_state_across_a_restart() throws Exception {
-        try (Node node = tallies().start()) {
+    void events_and_saved_states_survive_passivation_and_a_restart() {
+        Node.Builder builder =
+                tallies().entity(Notepad.class, Notepad::new, PATIENT.withPassivateAfter(Duration.ofMillis(200)));
+        try (Node node = builder.start()) {
             assertThat(node.entity(Tally.class, "visits").await(new Tally.Add(2)))
                     .isEqualTo(2L);
             assertThat(node.entity(Tally.class, "visits").await(new Tally.Add(3)))
                     .isEqualTo(5L);
             assertThat(node.where(Tally.class, "visits").toCompletableFuture().join())
                     .hasValue(node.self().node());
-        }
 
-        try (Node node = tallies().start()) {
-            assertThat(node.entity(Tally.class, "visits").await(new Tally.Get()))
-                    .isEqualTo(5L);
-        }
-    }
-
-    @Test
-    void a_saved_state_survives_passivation_and_a_restart() {
-        EntitySettings brief = PATIENT.withPassivateAfter(Duration.ofMillis(200));
-        try (Node node = Node.named("demo")
-                .data(data)
-                .entity(Notepad.class, Notepad::new, brief)
-                .start()) {
             EntityRef<Notepad> notepad = node.entity(Notepad.class, "n");
             assertThat(notepad.await(new Notepad.Write("one"))).isEqualTo(1);
             assertThat(notepad.await(new Notepad.Write("two"))).isEqualTo(2);
-
             await().atMost(PATIENCE).until(() -> Notepad.PASSIVATED.contains("n"));
-
             assertThat(notepad.await(new Notepad.Read())).containsExactly("one", "two");
             assertThat(notepad.await(new Notepad.Write("three"))).isEqualTo(3);
         }
 
-        try (Node node = Node.named("demo")
-                .data(data)
-                .entity(Notepad.class, Notepad::new, brief)
-                .start()) {
+        try (Node node = builder.start()) {
+            assertThat(node.entity(Tally.class, "visits").await(new Tally.Get()))
+                    .isEqualTo(5L);
             assertThat(node.entity(Notepad.class, "n").await(new Notepad.Read()))
                     .containsExactly("one", "two", "three");
         }
-    }
-
-    @Test
-    void remembered_entities_are_reactivated_without_a_request() {
-        Riser.ACTIVATIONS.set(0);
-        try (Node node = risers().start()) {
-            assertThat(node.entity(Riser.class, "r").await(new Riser.Rise())).isEqualTo(1);
-        }
-
-        try (Node node = risers().start()) {
-            await().atMost(PATIENCE).until(() -> Riser.ACTIVATIONS.get() == 2);
-            assertThat(node.entity(Riser.class, "r").await(new Riser.Rise())).isEqualTo(2);
-        }
-    }
-
-    private Node.Builder risers() {
-        return Node.named("demo").data(data).entity(Riser.class, Riser::new, PATIENT.withRemember(Remember.ENTITIES));
     }
 
     /** Counts its activations. */

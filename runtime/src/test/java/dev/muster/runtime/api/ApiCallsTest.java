@@ -131,6 +131,19 @@ class ApiCallsTest {
     }
 
     @Test
+    void refuses_a_request_that_is_not_listed() {
+        assertProblem(post(api, "Till/a/Release", ""), ProblemType.NOT_EXPOSED);
+    }
+
+    @Test
+    void refuses_invalid_input_with_the_path_of_the_field() {
+        ApiResponse response = post(api, "Till/a/Add@2", "{'cents':1.5}");
+
+        assertProblem(response, ProblemType.INVALID_REQUEST);
+        assertThat(bodyOf(response).path("field").asText()).isEqualTo("cents");
+    }
+
+    @Test
     void serves_a_legacy_version_through_its_upcast() {
         assertThat(bodyOf(post(api, "Till/legacy/Add", "{'euros':2}")).asLong()).isEqualTo(200);
         assertThat(bodyOf(post(api, "Till/legacy/Add@2", "{'cents':2}")).asLong())
