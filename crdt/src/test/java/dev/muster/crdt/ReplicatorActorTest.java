@@ -101,7 +101,10 @@ class ReplicatorActorTest {
 
             assertThat(leaver.closes()).succeedsWithin(LIMIT);
 
-            assertThat(stayer.set().size()).isEqualTo(61);
+            // The actor has stopped, so whatever arrives now was sent before.
+            stayer.kit
+                    .createTestProbe()
+                    .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(61));
         } finally {
             leaver.kit.shutdownTestKit();
             stayer.kit.shutdownTestKit();
