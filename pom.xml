@@ -120,8 +120,8 @@
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
 
     <muster.nullaway>-XepOpt:NullAway:OnlyNullMarked=true</muster.nullaway>
-    <!-- The number of test JVMs that run in parallel. Each loads and compiles the same code again, so only runtime
-         raises it, beside which Maven has no other module to build. -->
+    <!-- The number of test JVMs that run in parallel. Each loads and compiles the same code again, so only the two
+         largest modules raise it. -->
     <muster.test.forks>1</muster.test.forks>
     <!-- The C2 compiler costs more time than it saves, except in modules that consist mostly of simulations. There it
          gets only the hottest methods, and inlines little. -->

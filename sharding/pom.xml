@@ -13,6 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.sharding</muster.module>
+    <muster.test.forks>2</muster.test.forks>
     <muster.test.jit>${muster.test.jit.simulations}</muster.test.jit>
   </properties>
 
