@@ -48,4 +48,11 @@ class DownedNodeTest {
             assertThat(line.getFormattedMessage()).contains("was downed", "serves nothing", "Restart its process");
         });
     }
+
+    @Test
+    void a_node_that_is_closed_does_not_warn() {
+        Node.named("closed").start().close();
+
+        assertThat(lines.list).isEmpty();
+    }
 }

@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.Timer;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /** Checks the dependency and purity rules across all modules with ArchUnit. */
 class ArchitectureTest {
-    /** Importing takes many seconds, so {@link ThreadOwnershipTest} uses this too. */
+
     static final JavaClasses MUSTER = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("dev.muster");
@@ -41,6 +42,10 @@ class ArchitectureTest {
     /** Matches the classes that must be pure: state machines, decision rules and the classes that they use. */
     private static final DescribedPredicate<JavaClass> CORES =
             DescribedPredicate.describe("are cores", coresOf(MUSTER)::contains);
+
+    /** Nested, so that it runs in the JVM that has imported the classes, which takes many seconds. */
+    @Nested
+    class Threads extends ThreadOwnershipRules {}
 
     @Test
     void the_rules_cover_every_module() {

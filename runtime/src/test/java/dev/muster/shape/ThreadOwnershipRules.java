@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the library gets its threads, pools and timers from {@link NodeThreads}. */
-class ThreadOwnershipTest {
+abstract class ThreadOwnershipRules {
     /** The classes that create one themselves, each with its reason. */
     private static final Map<String, String> EXCEPTIONS = Map.of(
             "ProcessTerminator", "ends the process after the node has stopped",
@@ -102,7 +102,7 @@ class ThreadOwnershipTest {
     }
 
     private static String topLevelName(JavaClass type) {
-        return type.getEnclosingClass().map(ThreadOwnershipTest::topLevelName).orElseGet(type::getSimpleName);
+        return type.getEnclosingClass().map(ThreadOwnershipRules::topLevelName).orElseGet(type::getSimpleName);
     }
 
     /** Only its bytecode is read. */
