@@ -99,9 +99,14 @@ class ReplicatorActorTest {
                 leaver.set().add("x".repeat(50_000) + number);
             }
 
+            long beginNanos = System.nanoTime();
             assertThat(leaver.closes()).succeedsWithin(LIMIT);
 
-            // The actor has stopped, so whatever arrives now was sent before.
+            if (stayer.set().size() < 61) { // On a busy machine, the rest is still on its way.
+                assertThat(Duration.ofNanos(System.nanoTime() - beginNanos))
+                        .as("the wait for acknowledgments")
+                        .isGreaterThanOrEqualTo(ReplicatorActor.CLOSE_TIMEOUT);
+            }
             stayer.kit
                     .createTestProbe()
                     .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(61));
