@@ -1,7 +1,10 @@
 package dev.muster.suites;
 
 import dev.muster.harness.WorkDirectory;
+import dev.muster.testkit.classpath.ClassPath;
 import dev.muster.testkit.classpath.ClassPathOverlay;
+import dev.muster.testkit.classpath.ContentHash;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.opentest4j.TestAbortedException;
@@ -49,21 +53,37 @@ final class FormerMuster {
     static void unpack(String release) throws IOException, InterruptedException {
         Path folder = Path.of(release).toAbsolutePath();
         String commit = folder.getFileName().toString();
-        Path cached = CACHE.resolve(commit + "-java" + Runtime.version().feature() + ".jar");
         WorkDirectory.deleteRecursively(folder);
-        Files.createDirectories(folder);
-        if (!Files.exists(cached)) {
-            Path work = Files.createTempDirectory(Files.createDirectories(CACHE), commit);
-            try {
-                Path sources = work.resolve("sources");
-                extractSources(commit, sources);
-                Path jar = ClassPathOverlay.of(List.of(sources), work).jars().get(0);
-                Files.move(jar, cached, StandardCopyOption.ATOMIC_MOVE);
-            } finally {
-                WorkDirectory.deleteRecursively(work);
-            }
+        Path jar = Files.createDirectories(folder).resolve("muster.jar");
+        Path cached = CACHE.resolve(commit + "-" + hashOfBuild() + ".jar");
+        if (Files.isReadable(cached)) {
+            Files.copy(cached, jar);
+            return;
         }
-        Files.copy(cached, folder.resolve("muster.jar"));
+        Path work = folder.resolveSibling(commit + "-build");
+        WorkDirectory.deleteRecursively(work);
+        Path sources = Files.createDirectories(work.resolve("sources"));
+        extractSources(commit, sources);
+        Files.move(ClassPathOverlay.of(List.of(sources), work).jars().get(0), jar);
+        try {
+            Path unfinished = Files.createTempFile(Files.createDirectories(CACHE), commit, ".unfinished");
+            Files.copy(jar, unfinished, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(unfinished, cached, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException unwritable) {
+            System.err.println(
+                    "Release " + commit + " will be compiled again, because it cannot be cached: " + unwritable);
+        }
+    }
+
+    /** Hashes what the jar depends on besides the commit: the JDK, the libraries and the selection of sources. */
+    private static String hashOfBuild() {
+        List<String> libraries = Stream.of(ClassPath.rawClassPath().split(File.pathSeparator))
+                .map(entry -> new File(entry).getName())
+                .filter(name -> name.endsWith(".jar") && !name.startsWith("muster-"))
+                .sorted()
+                .toList();
+        return ContentHash.of(
+                List.of(Runtime.version().feature(), libraries, SOURCES, FILE).toString());
     }
 
     private static void extractSources(String commit, Path folder) throws IOException, InterruptedException {

@@ -27,7 +27,10 @@ class MessageOrderIT {
     static void requireAllDeliveredThroughResets(Cluster cluster) throws InterruptedException {
         tellAndCheck(cluster, () -> {
             for (int reset = 0; reset < 3; reset++) {
-                cluster.network().reset(cluster.node("n1"), cluster.node("n2"));
+                ClusterNode first = cluster.node("n1");
+                cluster.nodes().stream()
+                        .filter(other -> other != first)
+                        .forEach(other -> cluster.network().reset(first, other));
                 awaitSome(cluster);
             }
         });
