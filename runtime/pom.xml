@@ -13,7 +13,7 @@
 
   <properties>
     <muster.module>dev.muster.runtime</muster.module>
-    <muster.test.forks>2</muster.test.forks>
+    <muster.test.forks>3</muster.test.forks>
   </properties>
 
   <dependencyManagement>
