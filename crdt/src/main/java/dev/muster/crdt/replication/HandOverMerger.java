@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * Merges the posted hand-overs of stopped nodes (ADR 76). One member does this, and only while all members are in sync
+ * Merges the posted hand-overs of stopped nodes (ADR 16). One member does this, and only while all members are in sync
  * about the departed replicas, so its context shows exactly which writes have been counted. Every write keeps its dot,
  * which makes a repeated merge harmless.
  *

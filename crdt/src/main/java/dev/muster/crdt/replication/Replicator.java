@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  * delta back to its origin (BP in Enes et al. 2019), and does not relay what it already had (RR). A peer that missed
  * changes is repaired by {@link CrdtAntiEntropy}.
  *
- * <p>Writes never pause, so every wait fixes its target when it begins, and only its own progress extends it (ADR 86).
+ * <p>Writes never pause, so every wait fixes its target when it begins, and only its own progress extends it (ADR 12).
  *
  * <p>Not thread safe; {@link ReplicatorActor} drives it.
  */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Exactly half of the voters may evict the other half from the record, once every voter in the first half has agreed
  * to grant the others no more leases. The write is a compare-and-set, so only one half can succeed. Fewer than half
- * may evict the others only if those are all dead (ADR 49). Not thread safe.
+ * may evict the others only if those are all dead (ADR 7). Not thread safe.
  */
 final class RecordedVoters {
     /**

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
 /**
- * Warns when a Pekko actor tags a value, because the stores keep no tags and have no query by tag (ADR 73).
+ * Warns when a Pekko actor tags a value, because the stores keep no tags and have no query by tag (ADR 55).
  *
  * <p>Each class of value gets one warning. Classes are bounded in number, whereas persistence ids are not, and those of
  * classic actors need not start with a type. Thread safe.

@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Creates, checks and upgrades the schema that holds the store's tables and functions. ADR 62 describes the versions. */
+/** Creates, checks and upgrades the schema that holds the store's tables and functions. ADR 41 describes the versions. */
 public final class PostgresqlSchema {
     /** The format version in the {@code store} table. It changes only if earlier releases must be locked out. */
     public static final int FORMAT_VERSION = 1;

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /**
  * Decides from {@link StoreAccessReport}s which hosts get no shards, and which are <em>evacuated</em> and hand off
- * all shards that need the store (ADR 51). Thread safe.
+ * all shards that need the store (ADR 3). Thread safe.
  *
  * <p>A move discards entities that could still answer reads, so it needs evidence that the target is better off: one
  * host must keep reporting that it has lost the store while another keeps reporting that it reaches it. Silence is no

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a durable state as a checkpoint in the durable state store and a series of patches in the journal, so that a
- * small change to a large state is a small write. ADR 0044 has the format and the reasons.
+ * small change to a large state is a small write. ADR 22 has the format and the reasons.
  *
  * <pre>
  * start    acquire the journal fence, WRITE A CHECKPOINT

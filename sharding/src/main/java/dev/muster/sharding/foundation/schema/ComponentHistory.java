@@ -10,7 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Tells whether a stored component that this release lacks is from its past or from its future (ADR 78). Immutable.
+ * Tells whether a stored component that this release lacks is from its past or from its future (ADR 19). Immutable.
  *
  * <p>A component is <em>newer</em> if this release is a rollback from one that has it, if its rollout never ended, or
  * if it was newer for the previous release. Any other component was removed on purpose, as is one that the record
