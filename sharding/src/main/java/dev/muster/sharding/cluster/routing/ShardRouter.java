@@ -189,7 +189,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             RequestDelivery delivery, @Nullable Activation cachedActivation, boolean mayOverdraw) {
         boolean isTell = delivery.replyTo().isOneWay();
         if (isTell && target == localTarget && region.node().hasLostLease()) {
-            closeLocalRoute(); // Its entity would drop it, although the lease may return.
+            closeLocalRoute(); // Here it can still go to another owner.
         }
         if (target == holdTarget && !isTell && host != null && region.node().hasLostLease()) {
             region.entities().rejector().rejectStartWithoutLease(delivery);

@@ -86,6 +86,7 @@ public final class Activation extends EntityMailbox {
     @Override
     void receive(Object message) {
         try {
+            releaseHeldTells(message);
             if (message instanceof RecentOutcomes.Entry outcome) {
                 shard().recentOutcomes().onQueuePassed(outcome);
             } else if (!(message instanceof RequestDelivery delivery && tryTakeWithoutHandler(delivery))) {
@@ -93,6 +94,7 @@ public final class Activation extends EntityMailbox {
             }
             if (queueIfPresent() != null) {
                 drainQueue();
+                holdQueuedTells();
             }
             perform(lifecycle().onQueueDrained());
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
@@ -106,10 +108,10 @@ public final class Activation extends EntityMailbox {
         updateCharge();
     }
 
-    /** Answers a copy of a request that has an outcome, or hands a request back behind those that are still queued. */
+    /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
     private boolean tryTakeWithoutHandler(RequestDelivery delivery) {
         onRequestReceived(delivery);
-        if (shard().recentOutcomes().tryAnswer(delivery)) {
+        if (shard().recentOutcomes().tryAnswer(delivery) || tryFollowHeldTells(delivery)) {
             return true;
         }
         Predicate<RequestDelivery> tryHandBack = handBackQueued();
@@ -285,8 +287,7 @@ public final class Activation extends EntityMailbox {
             case REFUSE_WITHOUT_LEASE -> refuseWithoutLease(subject);
             case COUNT_AS_UNDELIVERED ->
                 entities().counters().undeliveredRequests.increment();
-            case REFUSE_QUEUED_AS_START_FAILED ->
-                answerQueued(request -> rejector().rejectStartFailed(request, causeOf(subject)));
+            case REFUSE_QUEUED_AS_START_FAILED -> answerQueued(request -> refuseAsStartFailed(request, subject));
             case REFUSE_QUEUED_AS_STOPPED -> answerQueued(rejector()::rejectStopped);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
             case CLEAR_QUEUE -> removeQueue();
@@ -422,7 +423,7 @@ public final class Activation extends EntityMailbox {
                 || host.admission().tryTakeCopy(delivery, delivery.request(), requireInstance())) {
             finishInput(false);
         } else {
-            getOrCreateQueue().stash().putBack(delivery);
+            putBack(delivery);
             perform(lifecycle().revive(conditions));
         }
     }
@@ -442,7 +443,7 @@ public final class Activation extends EntityMailbox {
     private boolean refuseIfWithoutLease(RequestDelivery delivery) {
         boolean isRefused = !hasLease();
         if (isRefused) {
-            rejector().rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+            holdOrRefuse(delivery);
         }
         return isRefused;
     }
@@ -498,8 +499,14 @@ public final class Activation extends EntityMailbox {
     private void refuseWithoutLease(@Nullable Object message) {
         if (message instanceof FeatureInput command) {
             command.refuse("its node has no lease; try again");
-        } else {
-            rejector().rejectStartWithoutLease((RequestDelivery) Objects.requireNonNull(message));
+        } else if (message instanceof RequestDelivery request && !tryHoldForLease(request)) {
+            rejector().rejectStartWithoutLease(request);
+        }
+    }
+
+    private void refuseAsStartFailed(RequestDelivery request, @Nullable Object failure) {
+        if (hasLease() || !tryHoldForLease(request)) {
+            rejector().rejectStartFailed(request, causeOf(failure));
         }
     }
 

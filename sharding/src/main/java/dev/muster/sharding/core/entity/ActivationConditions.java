@@ -7,7 +7,7 @@ import dev.muster.sharding.core.lifecycle.Lifecycle;
 record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     @Override
     public boolean hasLease() {
-        return mailbox.entities().hasLease();
+        return mailbox.hasLease();
     }
 
     @Override

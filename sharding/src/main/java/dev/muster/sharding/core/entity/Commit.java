@@ -321,7 +321,7 @@ final class Commit {
 
     private void putBack(Turn turn) {
         turn.endObservation(Result.REFUSED, null);
-        mailbox.getOrCreateQueue().stash().putBack(Objects.requireNonNull(turn.request()));
+        mailbox.putBack(Objects.requireNonNull(turn.request()));
     }
 
     boolean isStarted() {

@@ -11,6 +11,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -38,6 +39,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** Empty until the first feature is created, and then one for each of the shard's types. */
     private EntityFeature[] features = NO_FEATURES;
 
+    /** The tells whose turn came without a node lease, oldest first. Null if there are none. */
+    private @Nullable List<RequestDelivery> heldTells;
+
     EntityMailbox(ShardContext shard, String id) {
         super(shard.entities(), shard.executor(), id);
         this.shard = shard;
@@ -64,9 +68,76 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return entityType() + " [" + id + "]";
     }
 
+    /** Stays false until the held tells have been released, so that nothing overtakes them. */
     @Override
     public final boolean hasLease() {
-        return entities().hasLease();
+        return heldTells == null && entities().hasLease();
+    }
+
+    /** Refuses a request whose turn has come without a node lease, unless it can be held. */
+    final void holdOrRefuse(RequestDelivery delivery) {
+        if (!tryHoldForLease(delivery)) {
+            entities().rejector().rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+        }
+    }
+
+    /** Keeps a tell until the node lease returns, because its sender would not learn of a refusal. */
+    final boolean tryHoldForLease(RequestDelivery delivery) {
+        if (!delivery.replyTo().isOneWay() || shard.isStopping()) {
+            return false;
+        }
+        if (heldTells == null) {
+            heldTells = new ArrayList<>();
+            tellAfter(FeatureInput.NO_LEASE_DELAY, heldTells);
+        }
+        heldTells.add(delivery);
+        onRequestHeld(delivery);
+        return true;
+    }
+
+    /** Holds a tell or refuses an ask that would otherwise overtake the held tells. */
+    final boolean tryFollowHeldTells(Object message) {
+        if (heldTells != null && message instanceof RequestDelivery delivery && delivery.isFromCaller()) {
+            holdOrRefuse(delivery);
+            return true;
+        }
+        return false;
+    }
+
+    /** Lets the requests that are left in the queue follow the held tells, if there are any. */
+    final void holdQueuedTells() {
+        InputQueue left = heldTells == null ? null : removeQueue();
+        if (left != null) {
+            left.drain(message -> {
+                if (!tryFollowHeldTells(message)) {
+                    getOrCreateQueue().stashOrRefuse(message);
+                }
+            });
+        }
+    }
+
+    /** Makes a request whose turn had come the oldest waiting one again. */
+    final void putBack(RequestDelivery delivery) {
+        if (heldTells != null && delivery.replyTo().isOneWay()) {
+            heldTells.add(0, delivery);
+            onRequestHeld(delivery);
+        } else {
+            getOrCreateQueue().stash().putBack(delivery);
+        }
+    }
+
+    /**
+     * Is called before each message. Receives the held tells again if the lease is back or the shard is stopping. Their
+     * list is its own timer message, so the timer of an earlier list is not repeated.
+     */
+    final void releaseHeldTells(Object nextMessage) {
+        List<RequestDelivery> held = heldTells;
+        if (held != null && (shard.isStopping() || shard.isStopped() || entities().hasLease())) {
+            heldTells = null;
+            held.forEach(this::receive);
+        } else if (nextMessage == held) {
+            tellAfter(FeatureInput.NO_LEASE_DELAY, nextMessage);
+        }
     }
 
     public final ShardContext shard() {
@@ -117,7 +188,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     @Override
     final boolean canCloseWhenEmpty() {
-        return lifecycle.phase() == Phase.INACTIVE;
+        return lifecycle.phase() == Phase.INACTIVE && heldTells == null;
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */

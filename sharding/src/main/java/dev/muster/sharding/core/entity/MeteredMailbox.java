@@ -91,7 +91,8 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Returns whether there is room and time for a request. Thread safe. */
     public final Admission admit(RequestDelivery delivery) {
         // Kept short for the common case, so that it is inlined into the send path.
-        boolean isQuiet = isIdle() && queue == null && delivery.payloadBytes() <= SMALL_REQUEST_BYTES / 2;
+        boolean isQuiet =
+                isIdle() && queue == null && takenRequests == 0 && delivery.payloadBytes() <= SMALL_REQUEST_BYTES / 2;
         return isQuiet && !entities.lateAsks().isOverloaded() ? Admission.ACCEPTED : admitBehindOthers(delivery);
     }
 
@@ -226,6 +227,12 @@ public abstract class MeteredMailbox extends MailboxRunner {
     final void onRequestReceived(RequestDelivery delivery) {
         takenRequests--;
         takenBytes -= delivery.estimatedBytes();
+    }
+
+    /** Undoes {@link #onRequestReceived} for a request that will be received again. */
+    final void onRequestHeld(RequestDelivery delivery) {
+        takenRequests++;
+        takenBytes += delivery.estimatedBytes();
     }
 
     private int blocksOf(long bytes) {

@@ -20,7 +20,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers copies by the rules of {@link KeyedRequests}. There is one for each entity type; thread safe.
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
+ * copies by the rules of {@link KeyedRequests}. There is one for each entity type; thread safe.
  */
 public final class RequestAdmission {
     private final EntityTypeContext typeContext;
@@ -48,7 +49,7 @@ public final class RequestAdmission {
      */
     void handle(RequestDelivery delivery, EntityInstance instance) {
         if (!instance.mailbox().hasLease()) {
-            rejector.rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+            instance.mailbox().holdOrRefuse(delivery);
             return;
         }
         if (delivery.key() instanceof SettlementQueryKey key) {
