@@ -31,6 +31,8 @@ import java.util.stream.Collectors;
  * {@code ApplicationKit}, which this module cannot use, but it neither detects misuse nor shrinks a failing seed.
  */
 final class ClusterKit implements AutoCloseable {
+    private static final Config DEFAULTS = ConfigFactory.defaultReference().withOnlyPath("muster");
+
     private final SimulatedCluster cluster;
     /** The failures that the tests provoke would otherwise log thousands of warnings. */
     private final Runnable unmuteLog = MutedThreads.muteCurrent();
@@ -83,7 +85,7 @@ final class ClusterKit implements AutoCloseable {
     }
 
     static Application application() {
-        return new Application(List.of(), ConfigFactory.defaultReference().withOnlyPath("muster"), Set.of());
+        return new Application(List.of(), DEFAULTS, Set.of());
     }
 
     static ClusterKit of(Application application, long seed) {

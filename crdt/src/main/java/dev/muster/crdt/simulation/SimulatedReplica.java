@@ -28,8 +28,11 @@ import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -298,21 +301,30 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
 
     private void advance() {
         if (!isStopped) {
-            replicator.tick(host.nanoTime()).forEach(this::send);
+            send(replicator.tick(host.nanoTime()));
             processResults();
         }
     }
 
-    private void send(AddressedMessage outgoing) {
-        boolean isRoutine = outgoing.message() instanceof ReplicationMessage.Summary summary && summary.isInSync();
-        host.send(outgoing.to(), isRoutine, receiver -> {
-            if (!isRoutine) {
-                receiver.recordWork();
-            }
-            receiver.replicator
-                    .receive(host.nanoTime(), self, outgoing.message())
-                    .forEach(receiver::send);
-            receiver.processResults();
+    /** The messages to one member travel together, because a join sends hundreds at a time. */
+    private void send(List<AddressedMessage> outgoing) {
+        Map<NodeId, List<ReplicationMessage>> byReceiver = new LinkedHashMap<>();
+        for (AddressedMessage next : outgoing) {
+            byReceiver.computeIfAbsent(next.to(), first -> new ArrayList<>()).add(next.message());
+        }
+        byReceiver.forEach((to, messages) -> {
+            boolean isRoutine = messages.stream()
+                    .allMatch(message -> message instanceof ReplicationMessage.Summary summary && summary.isInSync());
+            host.send(to, isRoutine, receiver -> {
+                if (!isRoutine) {
+                    receiver.recordWork();
+                }
+                List<AddressedMessage> replies = new ArrayList<>();
+                messages.forEach(
+                        message -> replies.addAll(receiver.replicator.receive(host.nanoTime(), self, message)));
+                receiver.send(replies);
+                receiver.processResults();
+            });
         });
     }
 

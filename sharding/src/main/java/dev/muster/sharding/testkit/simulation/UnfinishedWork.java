@@ -52,8 +52,17 @@ public final class UnfinishedWork {
     /** The time of the latest pause, timeout or retry that a workflow is waiting for. */
     private long waitsUntilMillis;
 
-    private UnfinishedWork(SimulatedCluster cluster) {
+    /** By persistence id. Successive inspections share it, because few entities change between them. */
+    private final Map<String, Content> contents;
+
+    private record Content(
+            long changeCount,
+            DeliveryState delivery,
+            @Nullable Object workflowState) {}
+
+    private UnfinishedWork(SimulatedCluster cluster, Map<String, Content> contents) {
         this.cluster = cluster;
+        this.contents = contents;
         if (cluster.isAnyNodeFaulty() || cluster.latencies().isAnythingInFlight()) {
             descriptions.add("messages or store operations are in flight");
         }
@@ -66,7 +75,7 @@ public final class UnfinishedWork {
 
     /** Describes the work that is under way now. */
     public static List<String> describe(SimulatedCluster cluster) {
-        return new UnfinishedWork(cluster).describeWithFailures();
+        return new UnfinishedWork(cluster, new HashMap<>()).describeWithFailures();
     }
 
     private List<String> describeWithFailures() {
@@ -79,7 +88,7 @@ public final class UnfinishedWork {
     public static List<String> settle(SimulatedCluster cluster) {
         VirtualScheduler scheduler = cluster.scheduler();
         scheduler.advance(Duration.ZERO);
-        UnfinishedWork work = new UnfinishedWork(cluster);
+        UnfinishedWork work = new UnfinishedWork(cluster, new HashMap<>());
         for (int changes = 0; changes < MAX_CHANGES && !work.descriptions.isEmpty(); changes++) {
             UnfinishedWork next = work.runUntilChanged();
             if (next == null) {
@@ -100,7 +109,7 @@ public final class UnfinishedWork {
                 interval = interval.multipliedBy(3).dividedBy(2)) {
             scheduler.advance(
                     Collections.min(List.of(interval, MAX_POLL_INTERVAL, Duration.between(scheduler.now(), end))));
-            UnfinishedWork current = new UnfinishedWork(cluster);
+            UnfinishedWork current = new UnfinishedWork(cluster, contents);
             if (!current.descriptions.containsAll(descriptions)) {
                 return current;
             }
@@ -142,8 +151,15 @@ public final class UnfinishedWork {
                 List.copyOf(cluster.store().dataOfType(typeContext.typeName()).keySet())) {
             String id = SimulatedStore.entityOf(persistenceId).id();
             String label = typeContext.typeName() + " [" + id + "]";
-            StoredEntity entity = new StoredEntity(cluster.store(), typeContext, id);
-            DeliveryState delivery = entity.deliveryState();
+            long changeCount = cluster.store().dataOf(persistenceId).changeCount();
+            Content content = contents.get(persistenceId);
+            if (content == null || content.changeCount() != changeCount) {
+                StoredEntity entity = new StoredEntity(cluster.store(), typeContext, id);
+                boolean isWorkflow = !typeContext.protocol().steps().isEmpty();
+                content = new Content(changeCount, entity.deliveryState(), isWorkflow ? entity.state() : null);
+                contents.put(persistenceId, content);
+            }
+            DeliveryState delivery = content.delivery();
             Outbox outbox = delivery.outbox();
             Reminders stored = delivery.reminders();
             Collection<Reminder> reminders = stored == null ? List.of() : stored.all();
@@ -159,7 +175,7 @@ public final class UnfinishedWork {
                             + "], which was due at " + Instant.ofEpochMilli(reminder.dueMillis()));
                 }
             }
-            if (!typeContext.protocol().steps().isEmpty() && entity.state() instanceof WorkflowState<?> workflow) {
+            if (content.workflowState() instanceof WorkflowState<?> workflow) {
                 inspectWorkflow(label, workflow, reminders);
             }
         }
