@@ -52,11 +52,9 @@ public final class ValueCodec<T> {
         return codec.describeSchema();
     }
 
-    /** Encodes a value and verifies that it can be decoded again. Throws {@link UnserializableMessage} if it cannot. */
+    /** Encodes a value and verifies that it is read back whole. Throws {@link UnserializableMessage} if it is not. */
     public byte[] encode(T value) {
-        byte[] bytes = codec.encode(value).bytes();
-        decode(bytes);
-        return bytes;
+        return codec.encodeForStorage(value).bytes();
     }
 
     /**

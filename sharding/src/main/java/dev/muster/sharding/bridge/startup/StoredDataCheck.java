@@ -207,9 +207,11 @@ public final class StoredDataCheck {
             if (relevant == null) {
                 return Optional.empty();
             }
-            return StoredValues.isReadWhole(protocol.readExactly(value), value.cbor(), relevant)
-                    ? Optional.empty()
-                    : Optional.of(describe(relevant, persistenceId));
+            Decoded decoded = protocol.readExactly(value);
+            List<DataRisk> causes = relevant.stream()
+                    .filter(risk -> !StoredValues.isReadWhole(decoded, value.cbor(), List.of(risk)))
+                    .toList();
+            return causes.isEmpty() ? Optional.empty() : Optional.of(describe(causes, persistenceId));
         }
 
         String describe(List<DataRisk> causes, String persistenceId) {

@@ -37,7 +37,9 @@ final class StoredValues {
         }
         List<Decoded.Absent> successors = decoded.absent().stream()
                 .filter(absent -> absent.name().equals(replacement.gained())
-                        && isSameRecord(replacement.gainingRecordName(), absent.recordName()))
+                        && (replacement.isMove()
+                                ? isSameRecord(replacement.gainingRecordName(), absent.recordName())
+                                : absent.owner() == ignored.owner()))
                 .toList();
         JsonNode empty = ignored.emptyValue();
         if (empty != null) { // Even 0, false or an empty list is lost if its successor could hold it, but is null.

@@ -52,7 +52,7 @@ public final class RolloutCheck {
                         .forEach(incompatibilities::add);
                 incompatibilities.forEach(incompatibility -> problems.add(protocol.name() + ": " + incompatibility));
                 if (deletesEvents.test(protocol.name())) {
-                    findLostSnapshots(previous, protocol.schema(), false)
+                    findLostSnapshots(protocol, previous, false)
                             .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss));
                 }
             }
@@ -95,7 +95,7 @@ public final class RolloutCheck {
                         .forEach(incompatibility ->
                                 problems.add(protocol.name() + ": " + incompatibility.description()));
                 if (deletesEvents.test(protocol.name())) {
-                    findLostSnapshots(protocol.schema(), previous, true)
+                    findLostSnapshots(protocol, previous, true)
                             .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss.description()));
                 }
             }
@@ -104,8 +104,12 @@ public final class RolloutCheck {
     }
 
     private static Stream<Incompatibility> findLostSnapshots(
-            EntitySchema writer, EntitySchema reader, boolean isRollback) {
-        return new SchemaComparison(writer, reader, name -> false)
+            TypeProtocol protocol, EntitySchema previous, boolean isRollback) {
+        List<String> unchanged =
+                protocol.isEventSourced() ? protocol.snapshotSchema().findUnchangedLines(previous) : List.of();
+        EntitySchema older = previous.withoutNamesakesOf(unchanged);
+        EntitySchema newer = protocol.schema().withoutNamesakesOf(unchanged);
+        return new SchemaComparison(isRollback ? newer : older, isRollback ? older : newer, name -> false)
                 .findRisksInSnapshots(isRollback).stream()
                         .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
                         .map(DataRisk::incompatibility);

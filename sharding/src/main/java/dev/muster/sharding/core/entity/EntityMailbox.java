@@ -132,7 +132,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
      */
     final void releaseHeldTells(Object nextMessage) {
         List<RequestDelivery> held = heldTells;
-        if (held != null && (shard.isStopping() || shard.isStopped() || entities().hasLease())) {
+        if (held != null
+                && (shard.isStopping() || shard.isStopped() || entities().hasLease())) {
             heldTells = null;
             held.forEach(this::receive);
         } else if (nextMessage == held) {

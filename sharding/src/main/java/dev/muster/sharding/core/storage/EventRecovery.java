@@ -136,7 +136,7 @@ final class EventRecovery implements PagedReplay.Listener {
         if (isLongReplay && isStopRequested) {
             abortIfLongReplay();
         } else if (!isLongReplay || type.rebuildLimiter().tryAcquire(restartTask)) {
-            storage.snapshots().startFrom(plan);
+            storage.snapshots().startFrom(plan, found);
             startReplay();
         } else {
             storage.session().close(); // Other entities may recover while this one waits for its turn.

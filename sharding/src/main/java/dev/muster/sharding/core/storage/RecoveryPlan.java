@@ -15,13 +15,18 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startSnapshot the snapshot to start from; null to replay all events
  * @param slot the slot for new snapshots
+ * @param isOwnSlot whether that slot holds a snapshot with the current schema
  * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
  * @param hasForeignSnapshots whether the other slot holds a snapshot
  */
 record RecoveryPlan(
-        @Nullable Candidate startSnapshot, SnapshotSlot slot, long unusedSnapshotsUpTo, boolean hasForeignSnapshots) {
+        @Nullable Candidate startSnapshot,
+        SnapshotSlot slot,
+        boolean isOwnSlot,
+        long unusedSnapshotsUpTo,
+        boolean hasForeignSnapshots) {
     /** The plan for an entity without snapshots. */
-    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, 0, false);
+    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, 0, false);
 
     /**
      * The newest snapshot in one slot.
@@ -67,6 +72,7 @@ record RecoveryPlan(
         return new RecoveryPlan(
                 startSnapshot,
                 slot,
+                currentSchema != null,
                 unusedSnapshotsUpTo,
                 candidates.stream().anyMatch(candidate -> candidate.slot() != slot));
     }

@@ -9,9 +9,12 @@ import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +57,12 @@ final class SnapshotWriter {
     /** The slot in which a partial snapshot does not replace the whole one that recovery has started from. */
     private SnapshotSlot partialSlot = SnapshotSlot.FIRST;
 
+    /** The slots that hold a whole snapshot. */
+    private final Set<SnapshotSlot> wholeSlots = EnumSet.noneOf(SnapshotSlot.class);
+
+    /** Whether the snapshot in {@link #slot} has the current state schema. */
+    private boolean isOwnSlot;
+
     SnapshotWriter(EventStorage storage) {
         this.storage = storage;
     }
@@ -64,9 +73,16 @@ final class SnapshotWriter {
     }
 
     /** Adopts the slot that recovery has chosen, and counts from the snapshot that it starts with. */
-    void startFrom(RecoveryPlan plan) {
+    void startFrom(RecoveryPlan plan, List<SelectedSnapshot> found) {
         Candidate start = plan.startSnapshot();
         slot = plan.slot();
+        isOwnSlot = plan.isOwnSlot();
+        wholeSlots.clear();
+        for (SelectedSnapshot snapshot : found) {
+            if (!TypeStorage.isPartial(snapshot)) {
+                wholeSlots.add(snapshot.metadata().persistenceId().equals(idOf(slot)) ? slot : slot.other());
+            }
+        }
         hasForeignSnapshots = plan.hasForeignSnapshots();
         eventCounter = EventCounter.restore(
                 keptEvents(), plan.replayAfterNr(), start == null ? DeliveryRecord.EMPTY : start.deliveryState());
@@ -118,6 +134,7 @@ final class SnapshotWriter {
     void startGeneration(long sequenceNr) {
         eventCounter = new EventCounter(keptEvents(), sequenceNr);
         erasedAtNr = sequenceNr;
+        wholeSlots.clear();
         hasIgnoredValues = false;
         sinceSnapshot.reset();
     }
@@ -169,6 +186,10 @@ final class SnapshotWriter {
         SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
                 .withMetadata(isPartial() ? schema.partialFingerprint() : schema.fingerprint());
         lastSnapshot = metadata;
+        isOwnSlot = true;
+        if (!isPartial()) {
+            wholeSlots.add(slot);
+        }
         storage.whenComplete(
                 storage.session().saveSnapshot(metadata, snapshot),
                 saved -> onSaved(metadata, deletableTo),
@@ -260,12 +281,12 @@ final class SnapshotWriter {
     }
 
     /**
-     * Once events are deleted, a member depends on the snapshot that it was admitted with. A partial snapshot would
-     * replace that in either slot, and a whole one may in the first.
+     * Once events are deleted, another release may depend on either whole snapshot. During a rollout, only a whole one
+     * with the same schema may replace it, and not even that in the first slot if a member might not read its values.
      */
     private boolean mustKeepSnapshot() {
         RolloutGuard rollout = storage.type().rollout();
-        boolean mayReplaceIt = (hasIgnoredValues && rollout.isInProgress())
+        boolean mayReplaceIt = (rollout.isInProgress() && wholeSlots.contains(slot) && (hasIgnoredValues || !isOwnSlot))
                 || (slot == SnapshotSlot.FIRST && rollout.narrowerReaders().mayLoseSnapshots());
         return mayReplaceIt
                 && (keptEvents() < Long.MAX_VALUE || rollout.narrowerReaders().hasDeletedEvents());

@@ -28,11 +28,14 @@ public final class Decoded {
     /**
      * A component that the bytes have and the record lacks.
      *
+     * @param owner the record's class, which tells namesakes apart
      * @param emptyValue the value if it is null, zero, false or empty, which may only stand for no value; null for any
      *     other value, and for one that has a {@linkplain PresenceMarks presence mark}
      */
     public record Ignored(
-            UnreadComponent component, @Nullable JsonNode emptyValue) {
+            Class<?> owner,
+            UnreadComponent component,
+            @Nullable JsonNode emptyValue) {
         public boolean isNull() {
             return emptyValue != null && emptyValue.isNull();
         }
@@ -43,7 +46,7 @@ public final class Decoded {
     }
 
     /** A component that the record has and the bytes lack, so that it has its default. */
-    public record Absent(String recordName, String name, JavaType type) {}
+    public record Absent(Class<?> owner, String recordName, String name, JavaType type) {}
 
     Decoded(String storedName) {
         this.storedName = storedName;
@@ -108,9 +111,10 @@ public final class Decoded {
         return this;
     }
 
-    void addIgnored(String recordName, String name, @Nullable JsonNode emptyValue) {
+    void addIgnored(Class<?> owner, String recordName, String name, @Nullable JsonNode emptyValue) {
         ignored = ignored.isEmpty() ? new LinkedHashMap<>() : ignored;
-        ignored.merge(new Ignored(new UnreadComponent(storedName, recordName, name), emptyValue), 1, Integer::sum);
+        ignored.merge(
+                new Ignored(owner, new UnreadComponent(storedName, recordName, name), emptyValue), 1, Integer::sum);
     }
 
     void addAbsent(Absent component) {

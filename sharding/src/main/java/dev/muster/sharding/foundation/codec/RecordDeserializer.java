@@ -72,7 +72,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             JavaType declared = component.resolveType(type);
             slots.add(new Slot(
                     context.findRootValueDeserializer(declared),
-                    new Decoded.Absent(recordName, WireNames.nameOf(component), declared)));
+                    new Decoded.Absent(type.getRawClass(), recordName, WireNames.nameOf(component), declared)));
         }
     }
 
@@ -142,7 +142,11 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         boolean isMarked = PresenceMarks.isMarked(in);
         JsonNode value = context.readTree(in);
         if (!name.equals(ValueShape.Union.TYPE_PROPERTY)) {
-            report.addIgnored(recordName, name, !isMarked && ReadabilityChecker.isEmptyValue(value) ? value : null);
+            report.addIgnored(
+                    type.getRawClass(),
+                    recordName,
+                    name,
+                    !isMarked && ReadabilityChecker.isEmptyValue(value) ? value : null);
         } else if (!value.asText().equals(recordName)) {
             report.addChange("another member of a sealed type is read as " + recordName);
         }

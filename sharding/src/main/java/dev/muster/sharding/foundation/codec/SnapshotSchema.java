@@ -5,6 +5,8 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +78,17 @@ public final class SnapshotSchema {
 
     String currentStateName() {
         return currentStateName;
+    }
+
+    /** Returns the protocol lines of the types in the state of which another release has every description. */
+    public List<String> findUnchangedLines(EntitySchema other) {
+        return states.describeContents(true).stream()
+                .collect(Collectors.groupingBy(EntitySchema::subjectOf))
+                .values()
+                .stream()
+                .filter(other.lines()::containsAll)
+                .flatMap(List::stream)
+                .toList();
     }
 
     public int applyVersion() {

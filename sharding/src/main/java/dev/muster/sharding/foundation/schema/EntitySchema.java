@@ -105,6 +105,15 @@ public final class EntitySchema {
                 : of(typeName, lines, stored, current, List.of());
     }
 
+    /** Returns this schema without the other types that have the name of one in the given lines. */
+    public EntitySchema withoutNamesakesOf(Collection<String> kept) {
+        Set<String> subjects = kept.stream().map(EntitySchema::subjectOf).collect(Collectors.toSet());
+        return new EntitySchema(typeName, declaredChanges, storedTypes)
+                .withLines(lines.stream()
+                        .filter(line -> kept.contains(line) || !subjects.contains(subjectOf(line)))
+                        .toList());
+    }
+
     private EntitySchema withLines(Collection<String> added) {
         return parse(added, name -> this).getOrDefault(typeName, this);
     }
@@ -459,7 +468,8 @@ public final class EntitySchema {
                 ? of(typeName, stored, stored, stored, List.of())
                 : parse(stored).getOrDefault(typeName, this);
         reader.choiceVariants.forEach((name, variants) -> {
-            Set<String> gained = writer.findGainedChoices(name, variants);
+            Set<String> gained = writer.findGainedChoices(
+                    name, variants, isAmbiguous(name) && writer.countUses(name) >= countUses(name));
             variants.replaceAll(variant -> variant.stream()
                     .filter(choice -> !gained.contains(choice))
                     .collect(Collectors.toCollection(TreeSet::new)));
@@ -467,19 +477,31 @@ public final class EntitySchema {
         return reader;
     }
 
-    /** Compares each changed variant of a reader's enum or sealed type with the closest changed one of this schema. */
-    private Set<String> findGainedChoices(String name, List<SortedSet<String>> read) {
+    /** Counts the components, replies and states that refer to a type name. */
+    private long countUses(String name) {
+        return lines.stream()
+                .filter(line -> !subjectOf(line).endsWith(" " + name))
+                .flatMap(line -> Stream.of(line.split("\\P{javaJavaIdentifierPart}+")))
+                .filter(name::equals)
+                .count();
+    }
+
+    /**
+     * Compares each changed variant of a reader's enum or sealed type with the closest changed one of this schema.
+     *
+     * @param isStillUsed whether no use of the name is gone. A variant without a changed one has then not been removed,
+     *     but has become equal to a namesake
+     */
+    private Set<String> findGainedChoices(String name, List<SortedSet<String>> read, boolean isStillUsed) {
         Set<String> gained = new HashSet<>();
         for (SortedSet<String> target : read) {
             choiceVariants(name).stream()
-                    .filter(source ->
-                            !read.contains(source) && !choiceVariants(name).contains(target))
-                    .filter(source -> !Collections.disjoint(source, target))
-                    .min(Comparator.comparingLong(source -> source.size()
-                            - 2
-                                    * source.stream()
-                                            .filter(choice -> target.contains(choice))
-                                            .count()))
+                    .filter(source -> !choiceVariants(name).contains(target) && !Collections.disjoint(source, target))
+                    .filter(source -> isStillUsed || !read.contains(source))
+                    .min(Comparator.<SortedSet<String>, Boolean>comparing(read::contains)
+                            .thenComparingLong(source -> source.stream()
+                                    .mapToLong(choice -> target.contains(choice) ? -1 : 1)
+                                    .sum()))
                     .filter(storedTypes().choiceVariants(name)::contains)
                     .ifPresent(source -> source.stream()
                             .filter(choice -> !target.contains(choice))
@@ -499,8 +521,8 @@ public final class EntitySchema {
     /** Returns the lines of the types that share their name with another, and that {@link #storedTypes} lacks. */
     private List<String> unstoredLines() {
         return lines.stream()
-                .filter(line -> subjectOf(line).matches("(record|enum|family) .*")
-                        && !storedTypes().lines.contains(line))
+                .filter(line ->
+                        !storedTypes().lines.contains(line) && subjectOf(line).matches("(record|enum|family) .*"))
                 .filter(line -> isAmbiguous(subjectOf(line).split(" ", 2)[1]))
                 .toList();
     }

@@ -302,6 +302,7 @@ public final class ReadabilityChecker {
             if (replacement != null
                     && replacement.recordName().equals(name)
                     && !components.containsKey(replacement.lost())
+                    && (replacement.isMove() || components.containsKey(replacement.gained()))
                     && !value.has(replacement.gained())
                     && isLostByRename(value.path(replacement.lost()), components.get(replacement.gained()))) {
                 return Optional.of("the component " + replacement.lost());

@@ -69,6 +69,19 @@ class NarrowedNamesakeTest {
                 .isInstanceOf(ReleaseMismatchException.class);
     }
 
+    @Test
+    void holds_back_a_new_constant_that_makes_an_enum_equal_to_its_namesake() {
+        List<String> member = new ArrayList<>(PROTOCOL.schema().lines());
+        member.add("Cart enum Size[SMALL]");
+        RolloutGuard guard = new RolloutGuard();
+        guard.update(EntitySchema.parse(member).get("Cart"), true);
+
+        assertThatCode(() -> guard.encodeEvent(PROTOCOL, new Cart.Added(new Line(1L, Size.SMALL))))
+                .doesNotThrowAnyException();
+        assertThatThrownBy(() -> guard.encodeEvent(PROTOCOL, new Cart.Added(new Line(1L, Size.LARGE))))
+                .isInstanceOf(ReleaseMismatchException.class);
+    }
+
     private static void requireHeldBack(String text, String inNamesake, Line line) {
         store(text, inNamesake, true, new Line(1L, Size.SMALL));
         assertThatThrownBy(() -> store(text, inNamesake, true, line)).isInstanceOf(ReleaseMismatchException.class);
@@ -80,8 +93,10 @@ class NarrowedNamesakeTest {
         List<String> changed = own.stream()
                 .map(it -> it.contains("state") ? it : it.replace(text, inNamesake))
                 .toList();
-        List<String> all =
-                Stream.concat(own.stream(), changed.stream()).distinct().toList();
+        List<String> all = Stream.of(own, changed, List.of("Cart event Noted(line: Line, size: Size)"))
+                .flatMap(List::stream)
+                .distinct()
+                .toList();
         RolloutGuard guard = new RolloutGuard();
         guard.narrowerReaders()
                 .update(
