@@ -91,25 +91,19 @@ class ReplicatorActorTest {
         try {
             leaver.sees(stayer.id);
             stayer.sees(leaver.id);
-            leaver.set().add("connected");
+            for (int number = 0; number < 60; number++) { // Cold code could use up the second that closing waits.
+                leaver.set().add("w".repeat(50_000) + number);
+            }
             leaver.kit
                     .createTestProbe()
-                    .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(1));
+                    .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(60));
             for (int number = 0; number < 60; number++) {
                 leaver.set().add("x".repeat(50_000) + number);
             }
 
-            long beginNanos = System.nanoTime();
             assertThat(leaver.closes()).succeedsWithin(LIMIT);
 
-            if (stayer.set().size() < 61) { // On a busy machine, the rest is still on its way.
-                assertThat(Duration.ofNanos(System.nanoTime() - beginNanos))
-                        .as("the wait for acknowledgments")
-                        .isGreaterThanOrEqualTo(ReplicatorActor.CLOSE_TIMEOUT);
-            }
-            stayer.kit
-                    .createTestProbe()
-                    .awaitAssert(LIMIT, () -> assertThat(stayer.set().size()).isEqualTo(61));
+            assertThat(stayer.set().size()).isEqualTo(120);
         } finally {
             leaver.kit.shutdownTestKit();
             stayer.kit.shutdownTestKit();

@@ -55,6 +55,22 @@ class ErasureWithMessagesTest {
     }
 
     @Test
+    void an_old_pipe_result_does_not_reach_the_entity_that_a_queued_request_has_started() {
+        try (ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Diary.class, Diary::new), 1)) {
+            EntityRef<Diary> diary = app.entity(Diary.class, "d");
+            Diary.LETTER.set(new CompletableFuture<>());
+            diary.await(new Diary.AwaitLetter());
+            diary.tell(new Diary.Burn());
+            diary.await(new Diary.Read());
+
+            Diary.LETTER.get().complete("of an old friend");
+            app.settle();
+
+            assertThat(diary.await(new Diary.Burn()).texts()).isEmpty();
+        }
+    }
+
+    @Test
     void a_stored_message_sent_after_a_delayed_erasure_reaches_the_new_entity() {
         AtomicBoolean isOpen = new AtomicBoolean();
         AtomicInteger attempts = new AtomicInteger();

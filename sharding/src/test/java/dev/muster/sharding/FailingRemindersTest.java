@@ -43,7 +43,7 @@ class FailingRemindersTest {
                 return all.thenDone();
             });
             on(Ring.class, ring -> {
-                if (ring.name().equals("mended") && !IS_MENDED.get()) {
+                if (ring.name().startsWith("broken") || (ring.name().equals("mended") && !IS_MENDED.get())) {
                     throw new IllegalStateException("a bug");
                 }
                 return save(Stream.concat(state().stream(), Stream.of(ring.name()))
@@ -66,6 +66,15 @@ class FailingRemindersTest {
     @AfterAll
     static void stop() {
         node.shutdownTestKit();
+    }
+
+    @Test
+    void later_reminders_fire_in_order_although_earlier_ones_throw() {
+        EntityRef<Alarm> alarm = sharding.entity(Alarm.class, "some broken");
+
+        alarm.await(new Alarm.Arm(List.of("broken 1", "tea", "broken 2", "lunch", "dinner")));
+
+        awaitRung(alarm, "tea", "lunch", "dinner");
     }
 
     @Test
