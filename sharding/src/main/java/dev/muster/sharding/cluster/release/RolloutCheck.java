@@ -105,8 +105,9 @@ public final class RolloutCheck {
 
     private static Stream<Incompatibility> findLostSnapshots(
             TypeProtocol protocol, EntitySchema previous, boolean isRollback) {
-        List<String> unchanged =
-                protocol.isEventSourced() ? protocol.snapshotSchema().findUnchangedLines(previous) : List.of();
+        List<String> unchanged = protocol.isEventSourced()
+                ? protocol.snapshotSchema().findUnchangedLines(protocol.schema(), previous)
+                : List.of();
         EntitySchema older = previous.withoutNamesakesOf(unchanged);
         EntitySchema newer = protocol.schema().withoutNamesakesOf(unchanged);
         return new SchemaComparison(isRollback ? newer : older, isRollback ? older : newer, name -> false)

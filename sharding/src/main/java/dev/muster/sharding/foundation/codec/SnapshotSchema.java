@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -80,15 +81,24 @@ public final class SnapshotSchema {
         return currentStateName;
     }
 
-    /** Returns the protocol lines of the types in the state of which another release has every description. */
-    public List<String> findUnchangedLines(EntitySchema other) {
+    /**
+     * Returns the protocol lines of the types in the state of which another release has every description. If it has
+     * more descriptions of a name than this one, the type in the state may instead have become equal to its namesake.
+     */
+    public List<String> findUnchangedLines(EntitySchema own, EntitySchema other) {
         return states.describeContents(true).stream()
                 .collect(Collectors.groupingBy(EntitySchema::subjectOf))
                 .values()
                 .stream()
                 .filter(other.lines()::containsAll)
                 .flatMap(List::stream)
+                .filter(line -> countNamesakes(other, line) <= countNamesakes(own, line))
                 .toList();
+    }
+
+    private static int countNamesakes(EntitySchema schema, String line) {
+        return Collections.frequency(
+                schema.lines().stream().map(EntitySchema::subjectOf).toList(), EntitySchema.subjectOf(line));
     }
 
     public int applyVersion() {

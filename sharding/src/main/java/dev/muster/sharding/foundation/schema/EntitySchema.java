@@ -477,9 +477,9 @@ public final class EntitySchema {
         return reader;
     }
 
-    /** Counts the components, replies and states that refer to a type name. */
+    /** Counts the places in stored data that refer to a type name. */
     private long countUses(String name) {
-        return lines.stream()
+        return storedDataLines().stream()
                 .filter(line -> !subjectOf(line).endsWith(" " + name))
                 .flatMap(line -> Stream.of(line.split("\\P{javaJavaIdentifierPart}+")))
                 .filter(name::equals)
