@@ -139,6 +139,26 @@ class LostLeaseTest {
     }
 
     @Test
+    void tells_outlast_a_write_that_fails_without_a_lease() {
+        EntityRef<Counter> counter = sharding.entity(Counter.class, "told");
+        counter.await(new Counter.Add(1));
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        FencingJournal.GATE.set(gate);
+        counter.tell(new Counter.Add(10)); // It is stored, and only its acknowledgment fails.
+        counter.tell(new Counter.Add(100));
+        CompletionStage<Long> last = counter.ask(new Counter.Get());
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> gate.getNumberOfDependents() > 0);
+
+        InternalActorRef renewing = loseLease();
+        gate.completeExceptionally(new IllegalStateException("the store is cut off"));
+        assertThat(last).failsWithin(Duration.ofMinutes(1));
+        openGate();
+        regainLease(renewing);
+
+        assertThat(counter.await(new Counter.Get())).isEqualTo(111);
+    }
+
+    @Test
     void a_remembered_entity_serves_as_soon_as_the_lease_is_back() {
         EntityRef<Resident> resident = sharding.entity(Resident.class, "r");
         InternalActorRef renewing = loseLease();

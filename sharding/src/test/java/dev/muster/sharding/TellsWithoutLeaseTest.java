@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -16,13 +17,26 @@ import org.junit.jupiter.params.provider.MethodSource;
 class TellsWithoutLeaseTest {
     private static final int TELLS = 12;
 
-    static final class Diary extends EventSourcedEntity<Diary, Integer, Diary.Written> {
-        record Write(int number) implements Request<Diary, Integer> {}
+    static final class Logbook extends EventSourcedEntity<Logbook, Integer, Logbook.Written> {
+        record Write(int number) implements Request<Logbook, Integer> {}
+
+        record Forward() implements Request<Logbook, Void> {}
+
+        record Erase() implements Request<Logbook, Void> {}
 
         record Written(int number) {}
 
-        Diary(List<Integer> handled) {
+        Logbook(List<Integer> handled) {
             super(0);
+            on(
+                    Forward.class,
+                    forward -> persist(new Written(-1))
+                            .thenSend(entity(Logbook.class, "other"), new Write(-1))
+                            .thenDone());
+            on(Erase.class, erase -> {
+                handled.add(-2);
+                return forget().thenDone();
+            });
             on(Write.class, write -> {
                 handled.add(write.number());
                 return persist(new Written(write.number())).thenReply(count -> count);
@@ -32,6 +46,28 @@ class TellsWithoutLeaseTest {
         @Override
         protected Integer apply(Integer count, Written event) {
             return count + 1;
+        }
+    }
+
+    @Test
+    void a_tell_that_waits_for_the_outbox_outlasts_a_long_outage() {
+        List<Integer> handled = new ArrayList<>();
+        try (ClusterKit app =
+                ClusterKit.of(ClusterKit.application().entity(Logbook.class, () -> new Logbook(handled)), 1)) {
+            EntityRef<Logbook> logbook = app.entity(Logbook.class, "d");
+            logbook.tell(new Logbook.Forward());
+            logbook.tell(new Logbook.Erase());
+            logbook.tell(new Logbook.Write(1));
+            while (!handled.contains(-2)) {
+                app.advance(Duration.ofNanos(10_000));
+            }
+
+            app.cluster().setLeaseCheck(node -> false);
+            app.advance(Duration.ofSeconds(15));
+            app.cluster().setLeaseCheck(node -> true);
+            app.advance(Duration.ofMinutes(1));
+
+            assertThat(app.events(Logbook.class, "d")).containsExactly(new Logbook.Written(1));
         }
     }
 
@@ -50,24 +86,25 @@ class TellsWithoutLeaseTest {
         for (int validChecks = 0; validChecks < 2 * TELLS; validChecks++) {
             List<Integer> handled = new ArrayList<>();
             try (ClusterKit app = ClusterKit.of(
-                    ClusterKit.application().entity(Diary.class, () -> new Diary(handled), settings), validChecks)) {
-                EntityRef<Diary> diary = app.entity(Diary.class, "d");
+                    ClusterKit.application().entity(Logbook.class, () -> new Logbook(handled), settings),
+                    validChecks)) {
+                EntityRef<Logbook> logbook = app.entity(Logbook.class, "d");
                 AtomicInteger checksLeft = new AtomicInteger(validChecks);
                 app.cluster().setLeaseCheck(node -> checksLeft.getAndDecrement() > 0);
 
-                IntStream.range(0, TELLS).forEach(number -> diary.tell(new Diary.Write(number)));
+                IntStream.range(0, TELLS).forEach(number -> logbook.tell(new Logbook.Write(number)));
                 app.advance(Duration.ofSeconds(5));
                 int interrupted = handled.isEmpty() ? -1 : handled.get(handled.size() - 1);
                 app.cluster().setLeaseCheck(node -> true);
                 int total = TELLS + validChecks % 2;
-                IntStream.range(TELLS, total).forEach(number -> diary.tell(new Diary.Write(number)));
+                IntStream.range(TELLS, total).forEach(number -> logbook.tell(new Logbook.Write(number)));
                 app.advance(Duration.ofSeconds(5));
 
-                List<Diary.Written> all =
-                        IntStream.range(0, total).mapToObj(Diary.Written::new).toList();
-                List<Diary.Written> allButInterrupted = new ArrayList<>(all);
-                allButInterrupted.remove(new Diary.Written(interrupted));
-                assertThat(app.events(Diary.class, "d"))
+                List<Logbook.Written> all =
+                        IntStream.range(0, total).mapToObj(Logbook.Written::new).toList();
+                List<Logbook.Written> allButInterrupted = new ArrayList<>(all);
+                allButInterrupted.remove(new Logbook.Written(interrupted));
+                assertThat(app.events(Logbook.class, "d"))
                         .as("after %d valid checks", validChecks)
                         .isIn(List.of(all, allButInterrupted));
             }

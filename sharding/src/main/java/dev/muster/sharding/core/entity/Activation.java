@@ -178,6 +178,7 @@ public final class Activation extends EntityMailbox {
             }
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
+                getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
                 failStart(new NotOwner("its node has no lease"));
             }
         } else {
@@ -287,8 +288,9 @@ public final class Activation extends EntityMailbox {
             case REFUSE_WITHOUT_LEASE -> refuseWithoutLease(subject);
             case COUNT_AS_UNDELIVERED ->
                 entities().counters().undeliveredRequests.increment();
-            case REFUSE_QUEUED_AS_START_FAILED -> answerQueued(request -> refuseAsStartFailed(request, subject));
-            case REFUSE_QUEUED_AS_STOPPED -> answerQueued(rejector()::rejectStopped);
+            case REFUSE_QUEUED_AS_START_FAILED ->
+                refuseQueued(request -> rejector().rejectStartFailed(request, causeOf(subject)));
+            case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(rejector()::rejectStopped);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
             case CLEAR_QUEUE -> removeQueue();
 
@@ -386,6 +388,8 @@ public final class Activation extends EntityMailbox {
         if (queue != null && queue.tryTick(message, shard().areSendersHolding())) {
             if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
                 requireInstance().submit(StoredWork.AWAITED);
+            } else {
+                queue.excuseStall();
             }
         } else if (!(message instanceof RequestDelivery delivery)
                 || delivery.key() instanceof WatchKey
@@ -504,10 +508,13 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private void refuseAsStartFailed(RequestDelivery request, @Nullable Object failure) {
-        if (hasLease() || !tryHoldForLease(request)) {
-            rejector().rejectStartFailed(request, causeOf(failure));
-        }
+    /** Without a node lease, the tells wait instead, because the outage has probably caused the failure too. */
+    private void refuseQueued(Consumer<RequestDelivery> refusal) {
+        answerQueued(request -> {
+            if (hasLease() || !tryHoldForLease(request)) {
+                refusal.accept(request);
+            }
+        });
     }
 
     private void answerQueued(Consumer<RequestDelivery> answer) {

@@ -226,6 +226,11 @@ final class Backlog {
         }
     }
 
+    /** Restarts the wait for progress, because no outbox message can be sent without a node lease. */
+    void excuseStall(long nowNanos) {
+        lastProgressNanos = nowNanos;
+    }
+
     /** Keeps the reserved positions, because their senders cannot send the next attempts now. */
     void extendReservations(long nowNanos) {
         for (Entry entry : byKey.values()) {

@@ -83,7 +83,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Keeps a tell until the node lease returns, because its sender would not learn of a refusal. */
     final boolean tryHoldForLease(RequestDelivery delivery) {
-        if (!delivery.replyTo().isOneWay() || shard.isStopping()) {
+        if (!delivery.replyTo().isOneWay() || isShardLeaving()) {
             return false;
         }
         if (heldTells == null) {
@@ -93,6 +93,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         heldTells.add(delivery);
         onRequestHeld(delivery);
         return true;
+    }
+
+    private boolean isShardLeaving() {
+        return shard.handBack() != null || shard.isStopped();
     }
 
     /** Holds a tell or refuses an ask that would otherwise overtake the held tells. */
@@ -127,15 +131,15 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /**
-     * Is called before each message. Receives the held tells again if the lease is back or the shard is stopping. Their
+     * Is called before each message. Receives the held tells again if the lease is back or the shard is leaving. Their
      * list is its own timer message, so the timer of an earlier list is not repeated.
      */
     final void releaseHeldTells(Object nextMessage) {
         List<RequestDelivery> held = heldTells;
-        if (held != null
-                && (shard.isStopping() || shard.isStopped() || entities().hasLease())) {
+        if (held != null && (isShardLeaving() || entities().hasLease())) {
             heldTells = null;
             held.forEach(this::receive);
+            held.clear();
         } else if (nextMessage == held) {
             tellAfter(FeatureInput.NO_LEASE_DELAY, nextMessage);
         }

@@ -84,11 +84,16 @@ final class InputQueue {
     void handBack(Predicate<RequestDelivery> tryHandBack) {
         if (!tryHandBack.equals(offeredTo)) {
             offeredTo = tryHandBack;
-            if (backlog != null) {
-                backlog.removeIf(tryHandBack);
-            }
-            stash.removeIf(tryHandBack);
+            removeIf(tryHandBack);
         }
+    }
+
+    /** Removes the requests that {@code tryTake} takes, oldest first. */
+    void removeIf(Predicate<RequestDelivery> tryTake) {
+        if (backlog != null) {
+            backlog.removeIf(tryTake);
+        }
+        stash.removeIf(tryTake);
     }
 
     boolean hasRequests() {
@@ -176,6 +181,12 @@ final class InputQueue {
     void unblock() {
         if (backlog != null) {
             backlog.unblock();
+        }
+    }
+
+    void excuseStall() {
+        if (backlog != null) {
+            backlog.excuseStall(nowNanos());
         }
     }
 

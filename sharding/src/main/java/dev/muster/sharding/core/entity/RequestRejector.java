@@ -77,6 +77,9 @@ public final class RequestRejector {
     /** Rejects a request to an inactive entity because its node has no lease. */
     public void rejectStartWithoutLease(RequestDelivery delivery) {
         counters.fencedRequests.increment();
+        if (delivery.replyTo().isOneWay()) {
+            counters.undeliveredRequests.increment();
+        }
         reject(delivery, ReplyStatus.NOT_OWNER, NO_LEASE_PREFIX + "nothing was done");
     }
 
