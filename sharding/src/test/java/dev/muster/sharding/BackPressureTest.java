@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static dev.muster.sharding.Programmable.failingUntil;
 import static dev.muster.sharding.Programmable.run;
 import static dev.muster.sharding.ProgrammableCluster.OUTBOX_LIMIT;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
@@ -143,15 +144,5 @@ class BackPressureTest {
 
     private static Run unanswerable() {
         return run(receiver -> receiver.replyLater(new Waiting<>()));
-    }
-
-    /** Returns a message whose handler throws until the gate is open. */
-    private static Run failingUntil(AtomicBoolean isOpen) {
-        return run(receiver -> {
-            if (!isOpen.get()) {
-                throw new IllegalStateException("closed");
-            }
-            return receiver.done();
-        });
     }
 }

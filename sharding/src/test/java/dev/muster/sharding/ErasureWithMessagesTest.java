@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static dev.muster.sharding.Programmable.failingUntil;
 import static dev.muster.sharding.Programmable.run;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -252,15 +253,5 @@ class ErasureWithMessagesTest {
 
     private static Run acknowledged() {
         return run(receiver -> receiver.done());
-    }
-
-    /** Returns a message whose handler throws until the gate is open. */
-    private static Run failingUntil(AtomicBoolean isOpen) {
-        return run(receiver -> {
-            if (!isOpen.get()) {
-                throw new IllegalStateException("closed");
-            }
-            return receiver.done();
-        });
     }
 }

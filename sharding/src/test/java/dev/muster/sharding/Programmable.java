@@ -6,6 +6,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -56,6 +57,16 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
         String name = UUID.randomUUID().toString();
         SCRIPTS.put(name, script);
         return new Run(name, "");
+    }
+
+    /** Returns a message whose handler throws until the gate is open. */
+    static Run failingUntil(AtomicBoolean isOpen) {
+        return run(receiver -> {
+            if (!isOpen.get()) {
+                throw new IllegalStateException("closed");
+            }
+            return receiver.done();
+        });
     }
 
     Persisted<List<String>> note(String text) {

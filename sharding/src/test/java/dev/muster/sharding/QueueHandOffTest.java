@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.foundation.memory.MemoryBudget;
@@ -19,8 +20,6 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -146,9 +145,5 @@ class QueueHandOffTest {
                 .tell(Join.create(Cluster.get(kits.get(0).system()).selfMember().address()));
         patiently().until(() -> cluster.selfMember().status().equals(MemberStatus.up()));
         return sharding.entity(Tape.class, "tape");
-    }
-
-    private static ConditionFactory patiently() {
-        return Awaitility.await().atMost(Duration.ofMinutes(1));
     }
 }

@@ -26,7 +26,6 @@ import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
 import java.util.UUID;
@@ -140,16 +139,6 @@ final class ReleaseHost<E extends Entity<E>> {
 
     ShardHost shardHost() {
         return host;
-    }
-
-    /**
-     * Passivates the entities that would be idle after the given time. It ticks twice because each sweep uses the time
-     * of the previous tick.
-     */
-    void sweep(Duration later) {
-        long nowNanos = System.nanoTime() + later.toNanos();
-        entities.tick(nowNanos);
-        entities.tick(nowNanos);
     }
 
     /**

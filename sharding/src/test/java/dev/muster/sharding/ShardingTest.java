@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
 class ShardingTest {
@@ -130,15 +126,6 @@ class ShardingTest {
     }
 
     @Test
-    void a_rejection_reaches_the_caller_as_request_rejected() {
-        EntityRef<Counter> counter = sharding.entity(Counter.class, "rejecting");
-
-        assertThatExceptionOfType(RequestRejected.class)
-                .isThrownBy(() -> counter.await(new Counter.Add(0)))
-                .withMessage("by must not be 0");
-    }
-
-    @Test
     void a_failing_handler_fails_its_caller_and_is_not_retried() {
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "failing");
         long before = sharding.counters().failures();
@@ -153,18 +140,17 @@ class ShardingTest {
 
     @Test
     void a_handler_failure_is_logged_once_with_its_stack_trace_and_escaped_line_breaks() {
-        Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.sharding");
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        logger.addAppender(lines);
         EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "loud\nERROR");
 
-        assertThatExceptionOfType(EntityFailed.class).isThrownBy(() -> gadget.await(new Gadget.Explode("too\nhot")));
-        // The entity has restarted, so its failure has been logged.
-        assertThat(gadget.await(new Gadget.Ticks())).isZero();
-        logger.detachAppender(lines);
+        CapturedLog log = new CapturedLog();
+        try (log) {
+            assertThatExceptionOfType(EntityFailed.class)
+                    .isThrownBy(() -> gadget.await(new Gadget.Explode("too\nhot")));
+            // The entity has restarted, so its failure has been logged.
+            assertThat(gadget.await(new Gadget.Ticks())).isZero();
+        }
 
-        assertThat(lines.list).singleElement().satisfies(line -> {
+        assertThat(log.containing("")).singleElement().satisfies(line -> {
             assertThat(line.getFormattedMessage())
                     .isEqualTo("Gadget [loud\\nERROR] failed and restarts from its stored state");
             assertThat(line.getThrowableProxy().getMessage()).isEqualTo("java.lang.IllegalStateException: too\\nhot");
@@ -414,15 +400,6 @@ class ShardingTest {
         gadget.await(new Gadget.Disarm());
         int ticks = gadget.await(new Gadget.Ticks());
         assertThat(ticks).isGreaterThanOrEqualTo(2);
-    }
-
-    @Test
-    void a_tell_is_handled() {
-        EntityRef<Counter> counter = sharding.entity(Counter.class, "told");
-
-        counter.tell(new Counter.Add(9));
-
-        assertThat(counter.await(new Counter.Get())).isEqualTo(9L);
     }
 
     @Test

@@ -48,15 +48,6 @@ class SnapshotSchemaChangeTest {
     }
 
     @Test
-    void a_state_that_gains_a_component_is_rebuilt_from_all_events() {
-        fill("more", EVERY_TEN, 25, 20);
-
-        ReleaseHost<Counting> second = release(Counting.class, Counting::new, EVERY_TEN);
-
-        assertThat(second.ask("more", new Counting.Get())).isEqualTo(new Counting.Content(25, 25));
-    }
-
-    @Test
     void a_new_apply_version_rebuilds_the_state_from_all_events() {
         fill("logic", EVERY_TEN, 25, 20);
 

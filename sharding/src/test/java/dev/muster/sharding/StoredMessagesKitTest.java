@@ -100,6 +100,26 @@ class StoredMessagesKitTest {
     }
 
     @Test
+    void later_reminders_fire_in_order_although_earlier_ones_throw() {
+        Programmable.Run broken = Programmable.run(self -> {
+            throw new IllegalStateException("a bug");
+        });
+        try (ClusterKit cluster = ClusterKit.of(ClusterKit.application().entity(Programmable.class, Programmable::new), 1)) {
+            cluster.entity(Programmable.class, "p").await(Programmable.run(self -> self.persist()
+                    .remind("broken 1", Duration.ofMillis(1), broken)
+                    .remind("tea", Duration.ofMillis(51), new Programmable.Note("tea"))
+                    .remind("broken 2", Duration.ofMillis(101), broken)
+                    .remind("lunch", Duration.ofMillis(151), new Programmable.Note("lunch"))
+                    .remind("dinner", Duration.ofMillis(201), new Programmable.Note("dinner"))
+                    .thenDone()));
+
+            cluster.advance(Duration.ofSeconds(10));
+
+            assertThat(cluster.state(Programmable.class, "p")).isEqualTo(List.of("tea", "lunch", "dinner"));
+        }
+    }
+
+    @Test
     void invalid_reminders_and_messages_fail_with_the_reason() {
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Go("every day")))

@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -18,8 +19,6 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.cluster.typed.Leave;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -188,9 +187,5 @@ class TwoReleasesTest {
 
     private static <E extends Entity<E>, R> CompletableFuture<R> ask(EntityRef<E> entity, Request<E, R> request) {
         return entity.ask(request).toCompletableFuture();
-    }
-
-    private static ConditionFactory patiently() {
-        return Awaitility.await().atMost(Duration.ofMinutes(1));
     }
 }

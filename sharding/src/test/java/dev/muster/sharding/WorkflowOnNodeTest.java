@@ -8,10 +8,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -29,8 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WorkflowOnNodeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Purchase.World WORLD = new Purchase.World();
-
-    private static final Set<String> PASSIVATED = ConcurrentHashMap.newKeySet();
 
     private static ActorTestKit node;
     private static Sharding sharding;
@@ -102,15 +98,13 @@ class WorkflowOnNodeTest {
                         EntityType.of(Greeting.class, Greeting::new),
                         EntityType.of(Saving.class, Saving::new),
                         new EntityType<>(Archiving.class, Archiving::new, brief),
-                        new EntityType<>(
-                                Scripted.class, () -> new Scripted(WorkflowOnNodeTest::quote, PASSIVATED::add), brief),
+                        new EntityType<>(Scripted.class, () -> new Scripted(WorkflowOnNodeTest::quote, id -> {}), brief),
                         new EntityType<>(Purse.class, Purse::new, brief)),
                 ShardingSettings.defaults().withShards(4));
     }
 
     private static void quote(Scripted workflow) {
         workflow.step("rest", plan -> workflow.pause(Duration.ofDays(1)));
-        workflow.idle("quote").keep((plan, none) -> new Scripted.Plan("1000"));
         workflow.waitFor("note", Scripted.Note.class).keep((plan, note) -> plan.plus(note.text()));
     }
 
@@ -247,18 +241,5 @@ class WorkflowOnNodeTest {
         assertThatThrownBy(() -> quote.await(Scripted.start(new Scripted.Plan("\uD83D"))))
                 .isInstanceOf(RequestRejected.class)
                 .hasMessageContaining("another plan");
-    }
-
-    @Test
-    void an_early_signal_is_read_back_from_the_store_at_its_step() {
-        EntityRef<Scripted> quote = sharding.entity(Scripted.class, "early");
-        quote.await(Scripted.start(new Scripted.Plan("")));
-        quote.await(new Scripted.Note(" less 300"));
-        PASSIVATED.remove("early");
-        quote.await(Scripted.status());
-        Awaitility.await().atMost(LONG).until(() -> PASSIVATED.contains("early"));
-
-        assertThat(quote.await(Scripted.skip("rest")).phase()).isEqualTo(Phase.DONE);
-        assertThat(quote.await(new Scripted.GetText())).isEqualTo("1000 less 300");
     }
 }

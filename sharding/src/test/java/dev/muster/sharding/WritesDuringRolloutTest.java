@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -13,8 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -203,9 +202,5 @@ class WritesDuringRolloutTest {
     private boolean isThereFor(Diary.Draw drawing, CompletableFuture<String> spectator) {
         diary.await(drawing);
         return spectator.isDone();
-    }
-
-    private static ConditionFactory patiently() {
-        return Awaitility.await().atMost(Duration.ofMinutes(1));
     }
 }
