@@ -3,10 +3,6 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
@@ -14,12 +10,9 @@ import dev.muster.sharding.WorkflowStatus.Phase;
 import dev.muster.sharding.cluster.release.ReleaseManager;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
 class MissingStepsTest {
@@ -40,27 +33,14 @@ class MissingStepsTest {
         try (Node node = start(data, "approval")) {
             node.entity(Trip.class, "t").await(Trip.start(new Trip.Plan()));
         }
-        Queue<String> lines = new ConcurrentLinkedQueue<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                lines.add(event.getFormattedMessage());
-            }
-        };
-        appender.start();
-        Logger log = (Logger) LoggerFactory.getLogger(ReleaseManager.class);
-        log.setLevel(Level.WARN);
-        log.addAppender(appender);
 
-        try (Node node = start(data, "consent")) {
-            await().atMost(PATIENCE).until(() -> !lines.isEmpty());
+        try (CapturedLog log = CapturedLog.warningsOf(ReleaseManager.class);
+                Node node = start(data, "consent")) {
+            await().atMost(PATIENCE).until(() -> !log.messages().isEmpty());
 
-            assertThat(lines).singleElement().asString().contains("Trip", "does not have the steps [approval]");
+            assertThat(log.messages()).singleElement().asString().contains("Trip", "does not have the steps [approval]");
             assertThat(node.entity(Trip.class, "t").await(Trip.status()).phase())
                     .isEqualTo(Phase.STUCK);
-        } finally {
-            log.detachAppender(appender);
-            log.setLevel(null);
         }
     }
 

@@ -3,49 +3,23 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.runtime.node.MusterVersion;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 
 @Tag("real-time")
 class NodeLogTest {
-    private final Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-    private final Level usual = root.getLevel();
-    private final Queue<ILoggingEvent> lines = new ConcurrentLinkedQueue<>();
-    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-        @Override
-        protected void append(ILoggingEvent line) {
-            lines.add(line);
-        }
-    };
+    @AutoClose
+    private final CapturedLog log = new CapturedLog(Logger.ROOT_LOGGER_NAME, Level.INFO);
 
     @TempDir
     private Path data;
-
-    @BeforeEach
-    void listen() {
-        appender.start();
-        root.addAppender(appender);
-        root.setLevel(Level.INFO);
-    }
-
-    @AfterEach
-    void stop() {
-        root.setLevel(usual);
-        root.detachAppender(appender);
-    }
 
     @Test
     void a_misspelled_system_property_causes_a_warning_and_the_node_starts() {
@@ -58,7 +32,7 @@ class NodeLogTest {
             ConfigFactory.invalidateCaches();
         }
 
-        assertThat(lines)
+        assertThat(log.events())
                 .filteredOn(line -> line.getLevel().equals(Level.WARN))
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsOnlyOnce("The system property muster.join-timeuot matches no Muster setting; did you "
@@ -78,15 +52,13 @@ class NodeLogTest {
             }
         }
 
-        // This warning reports a busy machine, whatever the node is doing.
-        lines.removeIf(line -> line.getFormattedMessage().contains("Scheduled sending of heartbeat was delayed"));
-        assertThat(lines)
+        assertThat(log.events())
+                // This warning reports a busy machine, whatever the node is doing.
+                .filteredOn(line -> !line.getFormattedMessage().contains("Scheduled sending of heartbeat was delayed"))
                 .noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN))
                 .noneMatch(line -> line.getLoggerName().startsWith("org.apache.pekko"));
         String journal = data.resolve("journal.db").toAbsolutePath().toString();
-        List<String> told =
-                lines.stream().map(ILoggingEvent::getFormattedMessage).toList();
-        assertThat(told)
+        assertThat(log.messages())
                 .contains(
                         "Starting Muster " + MusterVersion.current() + " at " + here
                                 + " in the cluster [demo], profile local, journal " + journal + " (new)",

@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import static dev.muster.runtime.NodeStartTest.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,8 +10,6 @@ import dev.muster.membership.NodeId;
 import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.startup.StartupPlan;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -63,11 +62,5 @@ class SlowPartnerTest {
         return invitations.incrementAndGet() == 1
                 ? new CompletableFuture<>()
                 : CompletableFuture.completedFuture(members);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }

@@ -10,9 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ShopApi.Purchase;
 import dev.muster.runtime.api.ShopApi.Till;
@@ -40,7 +38,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
 class ApiAccessTest {
@@ -291,22 +288,15 @@ class ApiAccessTest {
 
     @Test
     void warns_of_a_port_without_an_api() {
-        Logger log = (Logger) LoggerFactory.getLogger(ApiDefinition.class);
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        log.addAppender(lines);
-        log.setLevel(ch.qos.logback.classic.Level.WARN);
-        try {
+        CapturedLog log = CapturedLog.warningsOf(ApiDefinition.class);
+        try (log) {
             assertThat(ApiDefinition.create(List.of(), shop.configWith(""), ShopApi.PROTOCOL))
                     .isNull();
             assertThat(ApiDefinition.create(List.of(), shop.configWith("muster.api.port = 8090"), ShopApi.PROTOCOL))
                     .isNull();
-        } finally {
-            log.detachAppender(lines);
-            log.setLevel(null);
         }
 
-        assertThat(lines.list).singleElement().asString().contains("WARN", "muster.api.port is [8090]");
+        assertThat(log.events()).singleElement().asString().contains("WARN", "muster.api.port is [8090]");
     }
 
     private static void assertStartFails(String settings, Consumer<Api> declarations, String message) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import static dev.muster.runtime.consumer.ConsumerSkipTest.add;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -211,12 +212,6 @@ class ConsumerErasureTest {
     private static CompletionStage<?> record(Queue<String> calls, EntityEvent<Order.Added> event) {
         return completedFuture(
                 calls.add(event.isGap() ? "gap" : "" + event.event().cents()));
-    }
-
-    private static void add(Node node, long... amounts) {
-        for (long cents : amounts) {
-            node.entity(Order.class, "o1").await(new Order.Add(cents));
-        }
     }
 
     private static void erase(Node node) {

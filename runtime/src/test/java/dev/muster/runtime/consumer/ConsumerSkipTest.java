@@ -257,7 +257,7 @@ class ConsumerSkipTest {
         return event.event().cents();
     }
 
-    private static void add(Node node, long... amounts) {
+    static void add(Node node, long... amounts) {
         for (long cents : amounts) {
             node.entity(Order.class, "o1").await(new Order.Add(cents));
         }

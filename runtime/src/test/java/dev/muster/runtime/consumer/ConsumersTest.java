@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.provider.CassandraProvider;
 import dev.muster.persistence.provider.StoreProvider;
+import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
@@ -39,7 +37,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteDataSource;
 
 @Tag("real-time")
@@ -71,31 +68,18 @@ class ConsumersTest {
 
     @Test
     void a_rejected_message_is_logged_and_the_consumer_continues() {
-        Queue<String> lines = new ConcurrentLinkedQueue<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                lines.add(event.getFormattedMessage());
-            }
-        };
-        appender.start();
-        Logger log = (Logger) LoggerFactory.getLogger("dev.muster.sharding.core.outbox.MessageRelay");
-        log.setLevel(Level.WARN);
-        log.addAppender(appender);
-        try (Node node = start(bills())) {
+        try (CapturedLog log = new CapturedLog("dev.muster.sharding.core.outbox.MessageRelay", Level.WARN);
+                Node node = start(bills())) {
             add(node, "o1", -1);
             add(node, "o1", 2);
 
             awaitBill(node, 2);
-            assertThat(lines)
+            assertThat(log.messages())
                     .filteredOn(line -> line.contains("a bill only grows"))
                     .singleElement()
                     .asString()
                     .contains("bills|Order", "the consumer skips it and continues")
                     .doesNotContain("onRejected");
-        } finally {
-            log.detachAppender(appender);
-            log.setLevel(null);
         }
     }
 

@@ -53,7 +53,7 @@ class SimulatedConsumersTest {
         }
     }
 
-    private static Node.Builder shop() {
+    static Node.Builder shop() {
         return Node.named("shop").entity(Order.class, Order::new).entity(Bill.class, Bill::new);
     }
 
@@ -188,7 +188,7 @@ class SimulatedConsumersTest {
         }));
     }
 
-    private static DataSource newDatabase() {
+    static DataSource newDatabase() {
         JdbcDataSource database = new JdbcDataSource();
         database.setURL("jdbc:h2:mem:" + UUID.randomUUID()
                 + ";DB_CLOSE_DELAY=-1;INIT=CREATE TABLE IF NOT EXISTS sales (cents BIGINT)");

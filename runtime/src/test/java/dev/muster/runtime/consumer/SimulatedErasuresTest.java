@@ -1,5 +1,8 @@
 package dev.muster.runtime.consumer;
 
+import static dev.muster.runtime.consumer.SimulatedConsumersTest.newDatabase;
+import static dev.muster.runtime.consumer.SimulatedConsumersTest.shop;
+import static dev.muster.runtime.consumer.SqlConsumerContract.execute;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,11 +19,9 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.sql.DataSource;
-import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 
 /** Erases entities while consumers run in an {@link ApplicationKit}. */
@@ -119,7 +120,7 @@ class SimulatedErasuresTest {
     void an_sql_projection_deletes_its_rows_once_under_all_faults() {
         ApplicationKit.explore(
                 6,
-                SimulatedErasuresTest::newDatabase,
+                SimulatedConsumersTest::newDatabase,
                 database -> shop().consumer(
                                 "rows",
                                 Order.class,
@@ -236,10 +237,6 @@ class SimulatedErasuresTest {
         }
     }
 
-    private static Node.Builder shop() {
-        return Node.named("shop").entity(Order.class, Order::new).entity(Bill.class, Bill::new);
-    }
-
     private static void add(ApplicationKit app, long... amounts) {
         for (long cents : amounts) {
             app.entity(Order.class, "a").await(new Order.Add(cents));
@@ -248,19 +245,6 @@ class SimulatedErasuresTest {
 
     private static void erase(ApplicationKit app) {
         app.entity(Order.class, "a").await(new Order.Cancel());
-    }
-
-    private static DataSource newDatabase() {
-        JdbcDataSource database = new JdbcDataSource();
-        database.setURL("jdbc:h2:mem:" + UUID.randomUUID()
-                + ";DB_CLOSE_DELAY=-1;INIT=CREATE TABLE IF NOT EXISTS sales (cents BIGINT)");
-        return database;
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
     }
 
     private static List<Long> readAndShutDown(DataSource database) throws SQLException {

@@ -3,9 +3,8 @@ package dev.muster.runtime.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.TlsSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.X509KeyManager;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
 class CertificateReloaderTest {
     private static TestCertificates authorities;
 
-    private final Logger log = (Logger) LoggerFactory.getLogger(NodeCertificates.class);
-    private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    @AutoClose
+    private final CapturedLog log = CapturedLog.warningsOf(NodeCertificates.class);
+
     private TlsSettings files;
     private CertificateReloader reloader;
 
@@ -56,17 +55,6 @@ class CertificateReloaderTest {
         Files.write(files.keyStore(), authorities.keyStore("first"));
         Files.write(files.trustStore(), authorities.trustStore("ours"));
         reloader = new CertificateReloader(TlsFiles.of(files));
-        lines.start();
-        log.setLevel(Level.WARN);
-        log.setAdditive(false);
-        log.addAppender(lines);
-    }
-
-    @AfterEach
-    void end() {
-        log.detachAppender(lines);
-        log.setAdditive(true);
-        log.setLevel(null);
     }
 
     @Test
@@ -224,7 +212,7 @@ class CertificateReloaderTest {
     }
 
     private List<String> warnings() {
-        return lines.list.stream()
+        return log.events().stream()
                 .filter(line -> line.getLevel().equals(Level.WARN))
                 .map(ILoggingEvent::getFormattedMessage)
                 .toList();

@@ -3,14 +3,11 @@ package dev.muster.runtime.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Witness;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.startup.Shop.Note;
@@ -25,35 +22,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Starts clusters with different names on one store. */
 @Tag("real-time")
 @Tag("slow")
 class SharedStoreTest {
-    private final Logger log = (Logger) LoggerFactory.getLogger(OtherClusters.class);
-    private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    private final CapturedLog warnings = CapturedLog.warningsOf(OtherClusters.class);
     private final List<Node> nodes = new CopyOnWriteArrayList<>();
 
     @TempDir
     private Path data;
 
-    @BeforeEach
-    void captureWarnings() {
-        warnings.start();
-        log.setLevel(Level.WARN);
-        log.addAppender(warnings);
-    }
-
     @AfterEach
     void stop() {
         nodes.forEach(Node::close);
-        log.detachAppender(warnings);
-        log.setLevel(null);
+        warnings.close();
     }
 
     @Test
@@ -90,7 +76,7 @@ class SharedStoreTest {
         Node renamed = start(tills("green"));
 
         assertThat(renamed.entity(Till.class, "bar").await(new Till.Total())).isEqualTo(5);
-        assertThat(warnings.list).isEmpty();
+        assertThat(warnings.events()).isEmpty();
     }
 
     @Test
@@ -114,7 +100,7 @@ class SharedStoreTest {
 
         start(notes("notes"));
 
-        assertThat(warnings.list).isEmpty();
+        assertThat(warnings.events()).isEmpty();
     }
 
     @Test
@@ -136,8 +122,8 @@ class SharedStoreTest {
     }
 
     private void assertWarned(String... parts) {
-        assertThat(warnings.list).hasSize(1);
-        assertThat(warnings.list.get(0).getFormattedMessage()).contains(parts);
+        assertThat(warnings.events()).hasSize(1);
+        assertThat(warnings.events().get(0).getFormattedMessage()).contains(parts);
     }
 
     private static ClusterRecord read(Witness witness) {

@@ -205,7 +205,7 @@ class StoredDataTest {
         return node;
     }
 
-    private static void assertRefused(Node.Builder release, String... reasons) {
+    static void assertRefused(Node.Builder release, String... reasons) {
         assertThatThrownBy(() -> release.start().close())
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContainingAll(reasons);

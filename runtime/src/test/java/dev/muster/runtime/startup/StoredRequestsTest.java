@@ -1,11 +1,11 @@
 package dev.muster.runtime.startup;
 
+import static dev.muster.runtime.startup.StoredDataTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
-import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.startup.Shop.BonusTill;
 import dev.muster.runtime.startup.Shop.FreeVisit;
 import dev.muster.runtime.startup.Shop.Guest;
@@ -276,12 +276,6 @@ class StoredRequestsTest {
                 .cause()
                 .isInstanceOf(NotOwner.class)
                 .hasMessageContaining("cannot read the request Tip of Till");
-    }
-
-    private static void assertRefused(Node.Builder release, String... reasons) {
-        assertThatThrownBy(() -> release.start().close())
-                .isInstanceOf(StartFailure.class)
-                .hasMessageContainingAll(reasons);
     }
 
     private static Map<String, Object> retired(String type) {

@@ -1,11 +1,10 @@
 package dev.muster.runtime.startup;
 
+import static dev.muster.runtime.startup.StoredDataTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.Level;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.startup.Shop.Note;
 import dev.muster.runtime.startup.Shop.Till;
 import dev.muster.sharding.EntitySettings;
@@ -150,12 +149,6 @@ class StoredSettingsTest {
             assertThat(statement.executeUpdate("DELETE FROM state WHERE persistence_id LIKE '" + pattern + "'"))
                     .isPositive();
         }
-    }
-
-    private static void assertRefused(Node.Builder node, String... reasons) {
-        assertThatThrownBy(() -> node.start().close())
-                .isInstanceOf(StartFailure.class)
-                .hasMessageContainingAll(reasons);
     }
 
     private static Map<String, Object> changed(String key) {
