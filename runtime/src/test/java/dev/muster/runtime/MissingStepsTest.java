@@ -38,7 +38,10 @@ class MissingStepsTest {
                 Node node = start(data, "consent")) {
             await().atMost(PATIENCE).until(() -> !log.messages().isEmpty());
 
-            assertThat(log.messages()).singleElement().asString().contains("Trip", "does not have the steps [approval]");
+            assertThat(log.messages())
+                    .singleElement()
+                    .asString()
+                    .contains("Trip", "does not have the steps [approval]");
             assertThat(node.entity(Trip.class, "t").await(Trip.status()).phase())
                     .isEqualTo(Phase.STUCK);
         }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -113,6 +114,61 @@ class DurableStateTest {
 
         TestStates.FENCED.set(false);
         await(() -> shelf.await(new Shelf.Look()).items().equals(List.of(BOOK)));
+    }
+
+    @Test
+    void requests_queued_behind_a_failed_write_fail_immediately_without_effect() {
+        EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "behind");
+        shelf.await(new Shelf.Look());
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        TestStates.GATE.set(gate);
+        CompletableFuture<Integer> first = put(shelf);
+        await(() -> gate.getNumberOfDependents() > 0);
+        List<CompletableFuture<Integer>> waiting =
+                Stream.generate(() -> put(shelf)).limit(100).toList();
+        TestStates.GATE.set(CompletableFuture.completedFuture(null));
+
+        gate.completeExceptionally(new IllegalStateException("no space"));
+
+        assertThatThrownBy(() -> first.get(1, TimeUnit.MINUTES)).hasCauseInstanceOf(WriteFailed.class);
+        CompletableFuture<?> all = CompletableFuture.allOf(waiting.toArray(CompletableFuture[]::new))
+                .handle((done, failure) -> true);
+        assertThat(all).as("answered long before the time-out").succeedsWithin(1, TimeUnit.MINUTES);
+        assertThat(waiting.stream().filter(CompletableFuture::isCompletedExceptionally))
+                .allSatisfy(lost -> assertThat(lost)
+                        .failsWithin(0, TimeUnit.SECONDS)
+                        .withThrowableThat()
+                        .havingCause()
+                        .isInstanceOf(EntityFailed.class)
+                        .withMessageContaining("nothing was done"));
+    }
+
+    @Test
+    void requests_beyond_the_queue_limit_are_rejected_during_a_slow_write() {
+        EntityRef<Shelf> shelf = sharding.entity(Shelf.class, "besieged");
+        shelf.await(new Shelf.Look());
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        TestStates.GATE.set(gate);
+        CompletableFuture<Integer> first = put(shelf);
+        await(() -> gate.getNumberOfDependents() > 0);
+        TestStates.GATE.set(CompletableFuture.completedFuture(null));
+        List<CompletionStage<Stock>> reads =
+                Stream.generate(() -> shelf.ask(new Shelf.Look())).limit(990).toList();
+        List<CompletableFuture<Integer>> writes =
+                Stream.generate(() -> put(shelf)).limit(10).toList();
+
+        assertThat(put(shelf))
+                .failsWithin(1, TimeUnit.MINUTES)
+                .withThrowableThat()
+                .havingCause()
+                .isInstanceOf(Overloaded.class)
+                .withMessage("Shelf [besieged] has 1000 requests waiting");
+        gate.complete(null);
+
+        assertThat(first).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(1);
+        assertThat(reads).allSatisfy(read -> assertThat(read).succeedsWithin(1, TimeUnit.MINUTES));
+        assertThat(writes.get(9)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(11);
+        assertThat(put(shelf)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo(12);
     }
 
     @Test

@@ -104,14 +104,16 @@ class StoredMessagesKitTest {
         Programmable.Run broken = Programmable.run(self -> {
             throw new IllegalStateException("a bug");
         });
-        try (ClusterKit cluster = ClusterKit.of(ClusterKit.application().entity(Programmable.class, Programmable::new), 1)) {
-            cluster.entity(Programmable.class, "p").await(Programmable.run(self -> self.persist()
-                    .remind("broken 1", Duration.ofMillis(1), broken)
-                    .remind("tea", Duration.ofMillis(51), new Programmable.Note("tea"))
-                    .remind("broken 2", Duration.ofMillis(101), broken)
-                    .remind("lunch", Duration.ofMillis(151), new Programmable.Note("lunch"))
-                    .remind("dinner", Duration.ofMillis(201), new Programmable.Note("dinner"))
-                    .thenDone()));
+        try (ClusterKit cluster =
+                ClusterKit.of(ClusterKit.application().entity(Programmable.class, Programmable::new), 1)) {
+            cluster.entity(Programmable.class, "p")
+                    .await(Programmable.run(self -> self.persist()
+                            .remind("broken 1", Duration.ofMillis(1), broken)
+                            .remind("tea", Duration.ofMillis(51), new Programmable.Note("tea"))
+                            .remind("broken 2", Duration.ofMillis(101), broken)
+                            .remind("lunch", Duration.ofMillis(151), new Programmable.Note("lunch"))
+                            .remind("dinner", Duration.ofMillis(201), new Programmable.Note("dinner"))
+                            .thenDone()));
 
             cluster.advance(Duration.ofSeconds(10));
 

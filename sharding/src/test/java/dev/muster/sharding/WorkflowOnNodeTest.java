@@ -98,7 +98,8 @@ class WorkflowOnNodeTest {
                         EntityType.of(Greeting.class, Greeting::new),
                         EntityType.of(Saving.class, Saving::new),
                         new EntityType<>(Archiving.class, Archiving::new, brief),
-                        new EntityType<>(Scripted.class, () -> new Scripted(WorkflowOnNodeTest::quote, id -> {}), brief),
+                        new EntityType<>(
+                                Scripted.class, () -> new Scripted(WorkflowOnNodeTest::quote, id -> {}), brief),
                         new EntityType<>(Purse.class, Purse::new, brief)),
                 ShardingSettings.defaults().withShards(4));
     }

@@ -1,6 +1,5 @@
 package dev.muster.runtime.consumer;
 
-import static dev.muster.runtime.consumer.SimulatedConsumersTest.newDatabase;
 import static dev.muster.runtime.consumer.SimulatedConsumersTest.shop;
 import static dev.muster.runtime.consumer.SqlConsumerContract.execute;
 import static java.util.concurrent.CompletableFuture.completedFuture;
