@@ -471,6 +471,7 @@
               dev.muster.membership.phi,
               dev.muster.membership.record,
               dev.muster.membership.retry,
+              dev.muster.membership.rules,
               dev.muster.membership.store,
               dev.muster.membership.threads,
               dev.muster.membership.wire,

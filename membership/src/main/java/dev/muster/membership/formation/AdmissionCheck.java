@@ -1,6 +1,7 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.FormationRule;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -40,33 +41,24 @@ final class AdmissionCheck {
 
     private final NavigableSet<NodeId> exitedPredecessors = new TreeSet<>();
     private final boolean mustReachAll;
+    private final boolean awaitsPredecessors;
     private final long maxRoundTripNanos;
 
     /** The members that have replied, each with its latest count of live members. */
     private final Map<NodeId, Integer> memberCounts = new HashMap<>();
 
-    private boolean isEnabled;
-    private boolean awaitsPredecessors;
     private long admittingClusterId;
     private @Nullable NodeId predecessor;
     private long nextQueryNanos;
 
-    AdmissionCheck(NodeId self, FormationView view, boolean mustReachAll, long maxRoundTripNanos, long nowNanos) {
-        this.maxRoundTripNanos = maxRoundTripNanos;
-        this.mustReachAll = mustReachAll;
-        this.self = self;
+    AdmissionCheck(FormationContext context, FormationView view) {
+        Duration maxLease = context.maxLeaseDuration();
+        this.self = context.self();
         this.view = view;
-        this.nextQueryNanos = nowNanos;
-    }
-
-    void enable(boolean mustAwaitPredecessors) {
-        isEnabled = true;
-        awaitsPredecessors = mustAwaitPredecessors;
-    }
-
-    /** Returns whether this node, once it is a member, has joiners ask it first. */
-    boolean isEnabled() {
-        return isEnabled;
+        this.maxRoundTripNanos = maxLease == null ? Long.MAX_VALUE : maxLease.toNanos() * 3 / 4;
+        this.mustReachAll = !context.disables(FormationRule.REACH_ALL);
+        this.awaitsPredecessors = context.isLeaseEnforced() && !context.disables(FormationRule.AWAIT_PREDECESSOR);
+        this.nextQueryNanos = context.startNanos();
     }
 
     // The joiner's side

@@ -1,9 +1,9 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.FormationRule;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,20 +11,12 @@ import org.jspecify.annotations.Nullable;
  * This class has no mutable state of its own.
  */
 final class CandidacyPolicy {
-    private final NodeId self;
-    private final FormationSettings settings;
     private final RecordedClusterTracker recordedCluster;
-    private final Set<FormationRule> disabledRules;
+    private final FormationContext context;
 
-    CandidacyPolicy(
-            NodeId self,
-            FormationSettings settings,
-            RecordedClusterTracker recordedCluster,
-            Set<FormationRule> disabledRules) {
+    CandidacyPolicy(FormationContext context, RecordedClusterTracker recordedCluster) {
+        this.context = context;
         this.recordedCluster = recordedCluster;
-        this.self = self;
-        this.settings = settings;
-        this.disabledRules = disabledRules;
     }
 
     /**
@@ -41,7 +33,7 @@ final class CandidacyPolicy {
             return "is not one of its contact points [" + FormationAttempt.formatContacts(view.contacts())
                     + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes(view);
         }
-        if (settings.source() instanceof ContactSource.Store && !recordedCluster.isRecordKept()) {
+        if (context.settings().source() instanceof ContactSource.Store && !recordedCluster.isRecordKept()) {
             return "cannot discover other nodes, because its store has no table for the cluster record; add it with: "
                     + "./muster ctl schema --apply";
         }
@@ -60,34 +52,35 @@ final class CandidacyPolicy {
 
     private @Nullable String findVoteBlockingReason(
             long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
-        if (settings.initialNodes() == 1 && view.isSelfOnlyContactPoint()) {
+        if (context.settings().initialNodes() == 1 && view.isSelfOnlyContactPoint()) {
             return null;
         }
         List<NodeId> forming = view.liveContactPeersOfKind(AdvertisedState.Kind.FORMING);
         if (!forming.isEmpty()) {
             return "is waiting while " + FormationAttempt.formatAddresses(forming) + " tries to form a cluster";
         }
-        if (!disabledRules.contains(FormationRule.QUORUM)) {
+        if (!context.disables(FormationRule.QUORUM)) {
             String quorumReason = findQuorumBlockingReason(view, maturity);
             if (quorumReason != null) {
                 return quorumReason;
             }
         }
         NodeId lowest = lowestEligibleNode(view);
-        if (!lowest.equals(self) && !recordedCluster.isOwnAttempt()) {
+        if (!lowest.equals(context.self()) && !recordedCluster.isOwnAttempt()) {
             return "is waiting for " + lowest.address() + ", which has the lowest address, to form a cluster";
         }
-        long stableAtNanos = view.stableSinceNanos() + settings.stableFor().toNanos();
-        if (nowNanos - stableAtNanos < 0 && !disabledRules.contains(FormationRule.STABLE_VIEW)) {
+        long stableAtNanos =
+                view.stableSinceNanos() + context.settings().stableFor().toNanos();
+        if (nowNanos - stableAtNanos < 0 && !context.disables(FormationRule.STABLE_VIEW)) {
             return "is waiting until the live contact points have been stable for "
-                    + settings.stableFor().toMillis() + " ms";
+                    + context.settings().stableFor().toMillis() + " ms";
         }
         return null;
     }
 
     /** Returns the number of nodes, including this one, that must vote for a new cluster and then join it. */
     int quorumSize() {
-        return recordedCluster.quorumSize(settings.initialNodes());
+        return recordedCluster.quorumSize(context.settings().initialNodes());
     }
 
     private @Nullable String findQuorumBlockingReason(FormationView view, FormationMessage.Maturity maturity) {
@@ -106,14 +99,15 @@ final class CandidacyPolicy {
                 + (maturity == FormationMessage.Maturity.MATURE ? 1 : 0);
         if (matureCount < quorumSize) {
             return "is waiting until " + quorumSize + " contact points have been running for "
-                    + settings.youngPeriod().toMillis()
+                    + context.settings().youngPeriod().toMillis()
                     + " ms, because they may have voted before a restart; no node was found at ["
                     + FormationAttempt.formatContacts(view.missingContacts()) + "]";
         }
         return maturity == FormationMessage.Maturity.MATURE
                 ? null
                 : "is waiting until it has been running for "
-                        + settings.youngPeriod().toMillis() + " ms, because it may have voted before a restart";
+                        + context.settings().youngPeriod().toMillis()
+                        + " ms, because it may have voted before a restart";
     }
 
     /**
@@ -126,7 +120,7 @@ final class CandidacyPolicy {
                 List.of(AdvertisedState.Kind.YOUNG, AdvertisedState.Kind.UNFORMED, AdvertisedState.Kind.JOINER)) {
             unformedCount += view.liveContactPeersOfKind(kind).size();
         }
-        return settings.source() instanceof ContactSource.Listed
+        return context.settings().source() instanceof ContactSource.Listed
                 && view.areAllContactsCoveredBy(view.liveContacts())
                 && unformedCount == view.liveContacts().size();
     }
@@ -137,17 +131,17 @@ final class CandidacyPolicy {
      */
     boolean hasQuorum(FormationAttempt attempt, FormationView view, FormationMessage.Maturity maturity) {
         var votersWithSelf = attempt.voters();
-        votersWithSelf.add(self);
-        if (disabledRules.contains(FormationRule.VOTES)) {
+        votersWithSelf.add(context.self());
+        if (context.disables(FormationRule.VOTES)) {
             return true;
         }
-        if (disabledRules.contains(FormationRule.QUORUM)) {
+        if (context.disables(FormationRule.QUORUM)) {
             return attempt.pendingNodes().isEmpty();
         }
         int matureCount = attempt.countMatureVotes() + (maturity == FormationMessage.Maturity.MATURE ? 1 : 0);
         return matureCount >= quorumSize()
-                || (settings.source() instanceof ContactSource.Listed
-                        && votersWithSelf.size() >= settings.initialNodes()
+                || (context.settings().source() instanceof ContactSource.Listed
+                        && votersWithSelf.size() >= context.settings().initialNodes()
                         && view.areAllContactsCoveredBy(votersWithSelf));
     }
 
@@ -156,7 +150,7 @@ final class CandidacyPolicy {
         if (areAllSeedsLiveAndUnformed(view)) {
             eligible.addAll(view.liveContactPeersOfKind(AdvertisedState.Kind.YOUNG));
         }
-        eligible.add(self);
+        eligible.add(context.self());
         eligible.sort(null);
         return eligible.get(0);
     }

@@ -2,8 +2,8 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterIds;
+import dev.muster.membership.rules.FormationRule;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -23,11 +23,9 @@ final class FormationCandidate {
         FAILED
     }
 
-    private final NodeStartTime startTime;
-    private final FormationSettings settings;
     private final RandomGenerator random;
     private final RecordedClusterTracker recordedCluster;
-    private final Set<FormationRule> disabledRules;
+    private final FormationContext context;
     private final long attemptTimeoutNanos;
     private final long resendIntervalNanos;
 
@@ -38,21 +36,14 @@ final class FormationCandidate {
     private long backoffEndNanos;
     private long nextSendNanos;
 
-    FormationCandidate(
-            NodeStartTime startTime,
-            FormationSettings settings,
-            RandomGenerator random,
-            RecordedClusterTracker recordedCluster,
-            Set<FormationRule> disabledRules) {
-        this.recordedCluster = recordedCluster;
-        this.startTime = startTime;
-        this.settings = settings;
+    FormationCandidate(FormationContext context, RandomGenerator random, RecordedClusterTracker recordedCluster) {
+        this.context = context;
         this.random = random;
-        this.disabledRules = disabledRules;
-        this.attemptTimeoutNanos = settings.attemptTimeout().toNanos();
+        this.recordedCluster = recordedCluster;
+        this.attemptTimeoutNanos = context.settings().attemptTimeout().toNanos();
         this.resendIntervalNanos = Math.max(1, attemptTimeoutNanos / 4);
-        this.backoffEndNanos = startTime.startNanos();
-        this.nextSendNanos = startTime.startNanos();
+        this.backoffEndNanos = context.startNanos();
+        this.nextSendNanos = context.startNanos();
     }
 
     /** Returns whether the backoff after the last failed attempt has elapsed. */
@@ -66,9 +57,9 @@ final class FormationCandidate {
      */
     void startAttempt(long nowNanos, FormationView view) {
         SortedSet<NodeId> asked = new TreeSet<>(view.liveContacts());
-        asked.remove(startTime.self());
+        asked.remove(context.self());
         attemptCount++;
-        long id = ClusterIds.generate(startTime.epochSecondsAt(nowNanos), random);
+        long id = ClusterIds.generate(context.epochSecondsAt(nowNanos), random);
         attempt = new FormationAttempt(id, attemptCount, nowNanos, asked);
         nextSendNanos = nowNanos;
     }
@@ -90,15 +81,15 @@ final class FormationCandidate {
             hasQuorum = true;
             return claimClusterRecord(nowNanos, current, view, outputs);
         }
-        boolean isQuorumImpossible = current.isQuorumImpossible(candidacyPolicy.quorumSize() - 1)
-                && !disabledRules.contains(FormationRule.QUORUM);
+        boolean isQuorumImpossible =
+                current.isQuorumImpossible(candidacyPolicy.quorumSize() - 1) && !context.disables(FormationRule.QUORUM);
         if (isTimedOut || isQuorumImpossible) {
             return failAttempt(nowNanos, current.describeFailure(), view, outputs);
         }
         if (nowNanos - nextSendNanos >= 0) {
             nextSendNanos = nowNanos + resendIntervalNanos;
-            FormationMessage request =
-                    new FormationMessage.VoteRequest(current.id(), current.ordinal(), settings.initialNodes());
+            FormationMessage request = new FormationMessage.VoteRequest(
+                    current.id(), current.ordinal(), context.settings().initialNodes());
             current.pendingNodes().forEach(node -> outputs.add(new FormationOutput.Send(node, request)));
         }
         return AttemptStatus.PENDING;
@@ -125,7 +116,7 @@ final class FormationCandidate {
                 return failAttempt(
                         nowNanos, "the cluster record in the store now belongs to another cluster", view, outputs);
             }
-            recordedCluster.replaceRecord(nowNanos, current.id(), startTime.self(), outputs);
+            recordedCluster.replaceRecord(nowNanos, current.id(), context.self(), outputs);
             recordedCluster.readRecordIfDue(nowNanos, outputs);
             return AttemptStatus.PENDING;
         }
@@ -139,7 +130,7 @@ final class FormationCandidate {
         releaseVotes(outputs);
         int rank = Math.min(
                 MAX_BACKOFF_RANK,
-                view.contacts().headSet(startTime.self().contactPoint()).size());
+                view.contacts().headSet(context.self().contactPoint()).size());
         backoffEndNanos = nowNanos + attemptTimeoutNanos / 2 * (1 + rank) + random.nextLong(attemptTimeoutNanos);
         return AttemptStatus.FAILED;
     }

@@ -11,6 +11,7 @@ import dev.muster.membership.lease.ClusterRecordClient;
 import dev.muster.membership.lease.DowningConfig;
 import dev.muster.membership.lease.DowningExtension;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimFailureDetector;
 import dev.muster.membership.swim.SwimOutput;
@@ -77,15 +78,21 @@ public final class FormationLauncher {
                 self.contactPoint(),
                 SelfAliasDiscovery.readBindAddress(
                         self.contactPoint(), system.settings().config()));
-        NodeStartTime startTime =
-                new NodeStartTime(self, System.nanoTime(), Instant.now().getEpochSecond());
-        FormationProtocol protocol = new FormationProtocol(startTime, settings, maxLeaseDuration, new SecureRandom());
-        protocol.enableAdmissionCheck(DowningExtension.get(system).isLeaseRequired()
-                && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced());
-        protocol.setStoreId(store == null ? 0 : store.id());
+        FormationContext context = new FormationContext(
+                self,
+                System.nanoTime(),
+                Instant.now().getEpochSecond(),
+                settings,
+                maxLeaseDuration,
+                store == null ? 0 : store.id(),
+                DowningExtension.get(system).isLeaseRequired()
+                        && DowningConfig.of(system.settings().config())
+                                .settings()
+                                .isLeaseEnforced(),
+                PlantedFaults.NONE);
         FormationActor.Dependencies dependencies = new FormationActor.Dependencies(
                 self,
-                protocol,
+                new FormationProtocol(context, new SecureRandom()),
                 settings,
                 new FormationCodec(swim.clusterName()),
                 new ControlTransport(system, ACTOR_NAME),

@@ -4,19 +4,17 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.rules.FormationRule;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.wire.Pure;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine that decides which cluster a node joins, or whether it forms a new one. It is pure and not thread
@@ -48,7 +46,7 @@ public final class FormationProtocol {
 
     private final FormationSettings settings;
     private final NodeId self;
-    private final Set<FormationRule> disabledRules;
+    private final PlantedFaults faults;
     private final CandidacyPolicy candidacyPolicy;
     private final FormationView view;
     private final FormationCandidate candidate;
@@ -65,74 +63,29 @@ public final class FormationProtocol {
     private SortedSet<NodeId> members = Collections.emptySortedSet();
     private TargetCluster target = TargetCluster.NONE;
     private long nextTickNanos;
-    private long storeId;
+    private final long storeId;
     private boolean isLeaving;
     private boolean isClusterRecorded;
 
-    /**
-     * Creates the state machine for a node that has just started.
-     *
-     * @param maxLeaseDuration how long a member may keep acting after it loses contact with the others, or null if no
-     *     store keeps a cluster record
-     * @param random the source of randomness for attempt ids and backoff
-     */
-    public FormationProtocol(
-            NodeStartTime startTime,
-            FormationSettings settings,
-            @Nullable Duration maxLeaseDuration,
-            RandomGenerator random) {
-        this(startTime, settings, maxLeaseDuration, random, EnumSet.noneOf(FormationRule.class));
-    }
-
-    /** Creates the state machine with some rules disabled, for simulations. */
-    public FormationProtocol(
-            NodeStartTime startTime,
-            FormationSettings settings,
-            @Nullable Duration maxLeaseDuration,
-            RandomGenerator random,
-            Set<FormationRule> disabledRules) {
-        long nowNanos = startTime.startNanos();
-        this.self = startTime.self();
-        this.settings = settings;
-        this.disabledRules = EnumSet.noneOf(FormationRule.class);
-        this.disabledRules.addAll(disabledRules);
-        this.recordedCluster = new RecordedClusterTracker(
-                self,
-                disabledRules.contains(FormationRule.STORE) ? null : maxLeaseDuration,
-                this.disabledRules,
-                nowNanos);
-        this.candidacyPolicy = new CandidacyPolicy(self, settings, recordedCluster, this.disabledRules);
+    /** Creates the state machine of a node that has just started. It draws attempt ids and backoff from {@code random}. */
+    public FormationProtocol(FormationContext context, RandomGenerator random) {
+        long nowNanos = context.startNanos();
+        this.self = context.self();
+        this.settings = context.settings();
+        this.faults = context.faults();
+        this.storeId = context.storeId();
+        this.recordedCluster = new RecordedClusterTracker(context);
+        this.candidacyPolicy = new CandidacyPolicy(context, recordedCluster);
         this.view = new FormationView(self, nowNanos);
-        this.candidate = new FormationCandidate(startTime, settings, random, recordedCluster, this.disabledRules);
-        this.voter = new FormationVoter(self, settings, this.disabledRules);
-        this.admissionCheck = new AdmissionCheck(
-                self,
-                view,
-                !disabledRules.contains(FormationRule.REACH_ALL),
-                maxLeaseDuration == null ? Long.MAX_VALUE : maxLeaseDuration.toNanos() * 3 / 4,
-                nowNanos);
+        this.candidate = new FormationCandidate(context, random, recordedCluster);
+        this.voter = new FormationVoter(context);
+        this.admissionCheck = new AdmissionCheck(context, view);
         this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, admissionCheck);
         this.confirmWithinNanos = settings.confirmWithin().toNanos();
-        boolean isNeverYoung = settings.initialNodes() == 1 || disabledRules.contains(FormationRule.YOUNG_RUNS);
+        boolean isNeverYoung = settings.initialNodes() == 1 || faults.disables(FormationRule.YOUNG_RUNS);
         this.matureAtNanos =
                 isNeverYoung ? nowNanos : nowNanos + settings.youngPeriod().toNanos();
         this.nextTickNanos = nowNanos;
-    }
-
-    /**
-     * Makes joiners pass the {@link AdmissionCheck}. Call this before the first input.
-     *
-     * @param isLeaseEnforced whether node leases are enforced. Any other downing relies on Pekko to remove a restarted
-     *     member
-     */
-    public void enableAdmissionCheck(boolean isLeaseEnforced) {
-        // Planted bug (simulation only): with the rule disabled, a join removes the member that has the same address.
-        admissionCheck.enable(isLeaseEnforced && !disabledRules.contains(FormationRule.AWAIT_PREDECESSOR));
-    }
-
-    /** Sets the nonzero id of this node's store. Call this before the first input if the node has one. */
-    public void setStoreId(long id) {
-        storeId = id;
     }
 
     /**
@@ -177,9 +130,8 @@ public final class FormationProtocol {
                 strangers.ownPeers(own, members, id -> own.clusterId() != 0 || recordedCluster.mayBeRecorded(id)));
     }
 
-    // Planted bug (simulation only): with the rule disabled, the name alone identifies a cluster.
     private boolean ignoresStrangers() {
-        return !disabledRules.contains(FormationRule.IGNORE_STRANGERS);
+        return !faults.disables(FormationRule.IGNORE_STRANGERS);
     }
 
     /** Returns whether this node's own store has its target cluster in the record. */
@@ -196,8 +148,7 @@ public final class FormationProtocol {
 
     /** Returns whether the target cluster needs no probation, because the record rules out a second cluster. */
     private boolean isTargetSafe() {
-        // Planted bug (simulation only): with the rule disabled, a slow cluster is dissolved.
-        return isTargetRecorded() && !disabledRules.contains(FormationRule.PATIENT_FOUNDING);
+        return isTargetRecorded() && !faults.disables(FormationRule.PATIENT_FOUNDING);
     }
 
     /** Replaces the member list of this node's cluster. The list must be empty until this node is a member itself. */
@@ -424,7 +375,7 @@ public final class FormationProtocol {
             recordedCluster.challengeIfDue(nowNanos, outputs);
         }
         recordedCluster.readRecordIfDue(nowNanos, outputs);
-        boolean isUnbound = !voter.hasVoted() || disabledRules.contains(FormationRule.ONE_VOTE);
+        boolean isUnbound = !voter.hasVoted() || faults.disables(FormationRule.ONE_VOTE);
         if (stage == FormationStage.SEEKING
                 && isUnbound
                 && candidate.isBackoffOver(nowNanos)
@@ -477,7 +428,7 @@ public final class FormationProtocol {
             if (hasEnoughMembers || isProbationOver) {
                 confirmAsFounder(nowNanos);
             }
-        } else if (isProbationOver && !disabledRules.contains(FormationRule.PROBATION)) {
+        } else if (isProbationOver && !faults.disables(FormationRule.PROBATION)) {
             dissolve(
                     "dissolved the cluster it had formed, which reached only " + members.size() + " of "
                             + candidacyPolicy.quorumSize() + " required members (initial-nodes) within "
@@ -499,8 +450,7 @@ public final class FormationProtocol {
     private void checkProbationAsInvitee(long nowNanos, List<FormationOutput> outputs) {
         if (view.hasVisibleMemberOf(target.clusterId())) {
             markTargetConfirmed();
-        } else if (nowNanos - voter.invitationDeadlineNanos() >= 0
-                && !disabledRules.contains(FormationRule.PROBATION)) {
+        } else if (nowNanos - voter.invitationDeadlineNanos() >= 0 && !faults.disables(FormationRule.PROBATION)) {
             if (isTargetSafe()) {
                 markTargetConfirmed();
             } else if (!members.isEmpty()) {
@@ -525,8 +475,7 @@ public final class FormationProtocol {
                 recordedCluster.isRecordNeeded(),
                 view,
                 members);
-        boolean mayDissolve =
-                settings.initialNodes() > 1 && !isLeaving && !disabledRules.contains(FormationRule.YOUNGER_ENDS);
+        boolean mayDissolve = settings.initialNodes() > 1 && !isLeaving && !faults.disables(FormationRule.YOUNGER_ENDS);
         if (mayDissolve
                 && olderClusterDetector.isOlderClusterVisible()
                 && nowNanos - olderClusterDeadlineNanos() >= 0) {
@@ -554,7 +503,7 @@ public final class FormationProtocol {
     }
 
     private void enterOutStage(String reason) {
-        stage = disabledRules.contains(FormationRule.ONCE_A_MEMBER) ? FormationStage.SEEKING : FormationStage.OUT;
+        stage = faults.disables(FormationRule.ONCE_A_MEMBER) ? FormationStage.SEEKING : FormationStage.OUT;
         stateReporter.setOutReason(reason);
         members = Collections.emptySortedSet();
         candidate.discardAttempt();

@@ -60,7 +60,7 @@ final class FormationStateReporter {
             boolean isRecorded,
             List<FormationOutput> outputs) {
         AdvertisedState advertisedState = computeAdvertisedState(stage, maturity, target)
-                .withChecksAddresses(admissionCheck.isEnabled())
+                .withChecksAddresses(true)
                 .withStore(storeId, isRecorded);
         if (!advertisedState.equals(lastAdvertised)) {
             lastAdvertised = advertisedState;

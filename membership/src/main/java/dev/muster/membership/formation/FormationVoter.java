@@ -1,7 +1,7 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
-import java.util.Set;
+import dev.muster.membership.rules.FormationRule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,15 +9,11 @@ import org.jspecify.annotations.Nullable;
  * releases it or it expires.
  */
 final class FormationVoter {
-    private final NodeId self;
-    private final FormationSettings settings;
-    private final Set<FormationRule> disabledRules;
+    private final FormationContext context;
     private @Nullable GrantedVote vote;
 
-    FormationVoter(NodeId self, FormationSettings settings, Set<FormationRule> disabledRules) {
-        this.self = self;
-        this.settings = settings;
-        this.disabledRules = disabledRules;
+    FormationVoter(FormationContext context) {
+        this.context = context;
     }
 
     /**
@@ -53,9 +49,9 @@ final class FormationVoter {
     private FormationMessage.@Nullable Rejection findRejection(
             NodeId from, FormationMessage.VoteRequest request, FormationStage stage, FormationView view) {
         GrantedVote currentVote = vote;
-        if (stage == FormationStage.OUT && !disabledRules.contains(FormationRule.ONCE_A_MEMBER)) {
+        if (stage == FormationStage.OUT && !context.disables(FormationRule.ONCE_A_MEMBER)) {
             return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.FORMER_MEMBER, self);
+                    request.attemptId(), FormationMessage.RejectionReason.FORMER_MEMBER, context.self());
         }
         if (stage == FormationStage.INVITED && currentVote != null) {
             return new FormationMessage.Rejection(
@@ -65,18 +61,20 @@ final class FormationVoter {
                 stage == FormationStage.FOUNDING || stage == FormationStage.JOINING || stage == FormationStage.MEMBER;
         if (hasCluster || view.clusterToJoin() != 0) {
             return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.CLUSTER_EXISTS, view.anyMemberOrElse(self));
+                    request.attemptId(),
+                    FormationMessage.RejectionReason.CLUSTER_EXISTS,
+                    view.anyMemberOrElse(context.self()));
         }
-        if (request.initialNodes() != settings.initialNodes()) {
+        if (request.initialNodes() != context.settings().initialNodes()) {
             return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.INITIAL_NODES_MISMATCH, self);
+                    request.attemptId(), FormationMessage.RejectionReason.INITIAL_NODES_MISMATCH, context.self());
         }
-        if (disabledRules.contains(FormationRule.ONE_VOTE)) {
+        if (context.disables(FormationRule.ONE_VOTE)) {
             return null;
         }
         if (stage == FormationStage.ATTEMPTING) {
             return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, self);
+                    request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, context.self());
         }
         return currentVote == null || currentVote.candidate().equals(from)
                 ? null
@@ -95,7 +93,10 @@ final class FormationVoter {
     void expireVoteIfDue(long nowNanos, FormationStage stage) {
         if (stage != FormationStage.INVITED
                 && vote != null
-                && nowNanos - vote.grantedAtNanos() - settings.voteDuration().toNanos() >= 0) {
+                && nowNanos
+                                - vote.grantedAtNanos()
+                                - context.settings().voteDuration().toNanos()
+                        >= 0) {
             vote = null;
         }
     }
@@ -116,7 +117,8 @@ final class FormationVoter {
 
     /** Returns the time by which the cluster that this node voted for must be confirmed. */
     long invitationDeadlineNanos() {
-        return currentVote().grantedAtNanos() + settings.confirmWithin().toNanos();
+        return currentVote().grantedAtNanos()
+                + context.settings().confirmWithin().toNanos();
     }
 
     boolean hasVoted() {

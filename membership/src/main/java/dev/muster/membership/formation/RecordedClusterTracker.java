@@ -5,6 +5,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.rules.FormationRule;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -30,7 +31,7 @@ final class RecordedClusterTracker {
 
     private final @Nullable Duration maxLeaseDuration;
     private final RecordChallenge challenge;
-    private final Set<FormationRule> disabledRules;
+    private final FormationContext context;
     private final SortedSet<NodeId> exitedVoters = new TreeSet<>();
     private @Nullable ClusterRecord lastRecord;
     private VoterEvidence evidence = VoterEvidence.ofExited(Collections.emptySortedSet());
@@ -50,16 +51,12 @@ final class RecordedClusterTracker {
     private long lastClusterId;
     private String lastFailure = "";
 
-    /**
-     * Creates a tracker. {@code maxLeaseDuration} is how long a member may keep acting after it loses contact with the
-     * others, or null if no store keeps a cluster record.
-     */
-    RecordedClusterTracker(
-            NodeId self, @Nullable Duration maxLeaseDuration, Set<FormationRule> disabledRules, long nowNanos) {
-        this.challenge = new RecordChallenge(self, maxLeaseDuration == null ? Duration.ZERO : maxLeaseDuration);
-        this.disabledRules = disabledRules;
-        this.maxLeaseDuration = maxLeaseDuration;
-        this.lastRequestNanos = nowNanos - READ_INTERVAL_NANOS;
+    RecordedClusterTracker(FormationContext context) {
+        this.context = context;
+        this.maxLeaseDuration = context.disables(FormationRule.STORE) ? null : context.maxLeaseDuration();
+        this.challenge =
+                new RecordChallenge(context.self(), maxLeaseDuration == null ? Duration.ZERO : maxLeaseDuration);
+        this.lastRequestNanos = context.startNanos() - READ_INTERVAL_NANOS;
     }
 
     /**
@@ -81,8 +78,7 @@ final class RecordedClusterTracker {
         lastRecord = record;
         lastClusterId = record.clusterId();
         if (nextEvidence.hasRecordExpired() || !(isOwnAttempt(record) || isUnjoinedFirstCluster(record))) {
-            // Planted bug (simulation only): with the rule disabled, a clean stop restores the initial quorum.
-            int minCount = disabledRules.contains(FormationRule.RESTART_ANY_SIZE) ? 0 : 1;
+            int minCount = context.disables(FormationRule.RESTART_ANY_SIZE) ? 0 : 1;
             previousVoterCount = Math.max(minCount, record.voters().size());
         }
         evidence = nextEvidence;
@@ -210,9 +206,8 @@ final class RecordedClusterTracker {
         boolean doesHalfAppearGone =
                 2 * possiblyLiveVoters.size() <= record.voters().size();
         isChallengeConclusive = RecordMarks.isAnswering(record) || doesHalfAppearGone;
-        // Planted bug (simulation only): with the rule disabled, facts about addresses count as proof.
         boolean haveAllExitedNow = exitedVoters.containsAll(record.voters())
-                || (doesHalfAppearGone && disabledRules.contains(FormationRule.CHALLENGE));
+                || (doesHalfAppearGone && context.disables(FormationRule.CHALLENGE));
         if (haveAllExitedNow && (!haveAllExited || record.revision() != lastRevision)) {
             allExitedSinceNanos = nowNanos;
         }

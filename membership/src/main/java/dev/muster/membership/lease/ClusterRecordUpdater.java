@@ -9,6 +9,8 @@ import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -40,7 +42,7 @@ final class ClusterRecordUpdater {
     private final RecordedVoters recordedVoters;
     private final RecordConfirmation confirmation;
     private final RecordChallenge challenge;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final Strategy strategy;
     private final boolean isEnabled;
     /**
@@ -76,12 +78,12 @@ final class ClusterRecordUpdater {
             RecordedVoters recordedVoters,
             RecordConfirmation confirmation,
             DowningSettings settings,
-            Set<DowningRule> disabledRules,
+            PlantedFaults faults,
             long nowNanos) {
         this.self = self;
         this.confirmation = confirmation;
         this.challenge = new RecordChallenge(self, settings.lease().plus(settings.guard()));
-        this.disabledRules = disabledRules;
+        this.faults = faults;
         this.recordedVoters = recordedVoters;
         this.strategy = settings.strategy();
         this.isEnabled = settings.usesClusterRecord();
@@ -228,10 +230,9 @@ final class ClusterRecordUpdater {
 
     /** Returns whether no other cluster can have taken over the record, or true if there is no record. */
     boolean isConfirmed(long nowNanos) {
-        // Planted bug (simulation only): with the rule disabled, the locks of a replaced cluster stay valid.
         return !recordedVoters.hasRecord()
                 || confirmation.isValid(nowNanos)
-                || disabledRules.contains(DowningRule.CONFIRM_RECORD);
+                || faults.disables(DowningRule.CONFIRM_RECORD);
     }
 
     /** Returns whether this cluster must not act until it has taken over the record from another one. */
@@ -314,11 +315,10 @@ final class ClusterRecordUpdater {
         if (next.isEmpty() && isVoter && recordedVoters.isAnswering() != areAllAnswering(current.voters())) {
             next = Optional.of(rewrite(current));
         }
-        // Planted bug (simulation only): with the rule disabled, a living cluster is replaced.
         boolean mustAnswer = hasFoundChallenge
                 && isVoter
                 && RecordMarks.isChallenged(current)
-                && !disabledRules.contains(DowningRule.ANSWER_CHALLENGES);
+                && !faults.disables(DowningRule.ANSWER_CHALLENGES);
         if (next.isEmpty()) {
             isRecordStale = false;
         } else if (!isRecordStale) {

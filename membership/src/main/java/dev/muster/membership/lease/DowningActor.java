@@ -8,6 +8,7 @@ import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.NoStoreAccessException;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlFrame;
@@ -129,8 +130,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         super(context);
         context.setLoggerName(DowningActor.class);
         this.setup = setup;
-        this.downing = new DowningStateMachine(setup.self(), setup.settings(), nowNanos());
-        downing.useOwnRenewalNumbers();
+        this.downing = new DowningStateMachine(setup.self(), setup.settings(), nowNanos(), PlantedFaults.NONE);
         this.timers = timers;
         this.exitWatcher = new MemberExitWatcher(context, setup.extension().fileLocks(), setup.probeExecutor());
         this.viewBuilder = new ClusterViewBuilder(setup.cluster().selfDataCenter());

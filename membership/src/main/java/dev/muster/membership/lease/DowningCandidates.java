@@ -6,6 +6,8 @@ import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -43,7 +45,7 @@ final class DowningCandidates {
     private final long leaseNanos;
     private final long turnDelayNanos;
     private final DeadMemberTracker deadMembers;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final StabilityTimer unreachableTimer;
     private final StabilityTimer brokenLinkTimer;
     private final SortedMap<NodeId, Long> candidateSinceNanos = new TreeMap<>();
@@ -53,11 +55,7 @@ final class DowningCandidates {
     private long reconnectingUntilNanos;
 
     DowningCandidates(
-            NodeId self,
-            DowningSettings settings,
-            DeadMemberTracker deadMembers,
-            Set<DowningRule> disabledRules,
-            long nowNanos) {
+            NodeId self, DowningSettings settings, DeadMemberTracker deadMembers, PlantedFaults faults, long nowNanos) {
         long stableAfterNanos = settings.stableAfter().toNanos();
         this.self = self;
         this.leaseNanos = settings.lease().toNanos();
@@ -66,15 +64,14 @@ final class DowningCandidates {
         this.reconnectingUntilNanos = nowNanos;
         this.turnDelayNanos = settings.renewInterval().toNanos();
         this.deadMembers = deadMembers;
-        this.disabledRules = disabledRules;
+        this.faults = faults;
         this.unreachableTimer = new StabilityTimer(stableAfterNanos, nowNanos);
         this.brokenLinkTimer = new StabilityTimer(BROKEN_LINK_STABILITY_FACTOR * stableAfterNanos, nowNanos);
     }
 
     /** Notes that this node is late, and cannot trust its view of who is silent. */
     void onLate(long nowNanos) {
-        // Planted bug (simulation only): with the rule disabled, slow nodes remove each other.
-        if (!disabledRules.contains(DowningRule.LATE_NODES_WAIT)) {
+        if (!faults.disables(DowningRule.LATE_NODES_WAIT)) {
             lateUntilNanos = nowNanos + LEASES_AFTER_LATENESS * leaseNanos;
         }
     }
@@ -155,8 +152,7 @@ final class DowningCandidates {
             reconnectingUntilNanos = nowNanos + LEASES_AFTER_LATENESS * leaseNanos;
         }
         boolean isStable = unreachableTimer.isStable(nowNanos) && brokenLinkTimer.isStable(nowNanos);
-        // Planted bug (simulation only): with the rule disabled, members are claimed as soon as they are unreachable.
-        if ((isStable || disabledRules.contains(DowningRule.STABLE_PERIOD))
+        if ((isStable || faults.disables(DowningRule.STABLE_PERIOD))
                 && !isLate(nowNanos)
                 && nowNanos - reconnectingUntilNanos >= 0) {
             judgement.victims().forEach(node -> candidates.putIfAbsent(node, Claim.Kind.UNREACHABLE));
@@ -190,8 +186,7 @@ final class DowningCandidates {
      */
     List<NodeId> orderVictims(long nowNanos, Collection<NodeId> victims) {
         List<NodeId> ordered = new ArrayList<>(victims);
-        // Planted bug (simulation only): with the rule disabled, the order depends on when each victim was detected.
-        if (disabledRules.contains(DowningRule.SORTED_VICTIMS)) {
+        if (faults.disables(DowningRule.SORTED_VICTIMS)) {
             ordered.sort((left, right) -> Long.compare(
                     candidateSinceNanos.getOrDefault(left, nowNanos),
                     candidateSinceNanos.getOrDefault(right, nowNanos)));

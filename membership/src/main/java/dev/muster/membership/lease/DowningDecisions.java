@@ -7,11 +7,12 @@ import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -29,7 +30,7 @@ final class DowningDecisions {
     private final ClaimTracker claimTracker;
     private final LeaseHolder holder;
     private final LeaseGrantor grantor;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final List<Decision> pending = new ArrayList<>();
     private final SortedSet<NodeId> downed = new TreeSet<>();
     private final SortedSet<NodeId> inheritedVictims = new TreeSet<>();
@@ -41,22 +42,21 @@ final class DowningDecisions {
             ClaimTracker claimTracker,
             LeaseHolder holder,
             LeaseGrantor grantor,
-            Set<DowningRule> disabledRules) {
+            PlantedFaults faults) {
         this.self = self;
         this.deadMembers = deadMembers;
         this.claimTracker = claimTracker;
         this.holder = holder;
         this.grantor = grantor;
-        this.disabledRules = disabledRules;
+        this.faults = faults;
     }
 
     /** Returns the members claimed as dead that can be downed now. Each one is considered independently. */
     List<NodeId> findDeadReadyToDown(long nowNanos) {
         List<NodeId> dead =
                 claimTracker.findClaimedMembers(kind -> kind == Claim.Kind.DEAD || kind == Claim.Kind.EXIT_REPORTED);
-        // Planted bug (simulation only): with the rule disabled, one node's probe is enough to down a member.
-        dead.removeIf(node ->
-                !isLeaseProvenExpired(nowNanos, node) && !disabledRules.contains(DowningRule.QUORUM_FOR_THE_DEAD));
+        dead.removeIf(
+                node -> !isLeaseProvenExpired(nowNanos, node) && !faults.disables(DowningRule.QUORUM_FOR_THE_DEAD));
         return dead;
     }
 
@@ -64,8 +64,7 @@ final class DowningDecisions {
     List<NodeId> findUnreachableReadyToDown(long nowNanos) {
         List<NodeId> unreachable = claimTracker.findClaimedMembers(kind -> kind == Claim.Kind.UNREACHABLE);
         boolean allLeasesExpired = unreachable.stream().allMatch(node -> isLeaseProvenExpired(nowNanos, node));
-        // Planted bug (simulation only): with the rule disabled, members are downed while they may still hold a lease.
-        return allLeasesExpired || disabledRules.contains(DowningRule.LEASE_BEFORE_REMOVAL) ? unreachable : List.of();
+        return allLeasesExpired || faults.disables(DowningRule.LEASE_BEFORE_REMOVAL) ? unreachable : List.of();
     }
 
     /**
@@ -128,10 +127,8 @@ final class DowningDecisions {
     }
 
     private boolean isAcknowledgedByQuorum(long nowNanos, Decision decision) {
-        // Planted bug (simulation only): with the rule disabled, a crash decision needs no acknowledgment.
         return decision.victims().stream().allMatch(node -> holder.isQuorum(votersConfirmingExpiry(nowNanos, node)))
-                || (decision.ground() == Decision.Ground.CRASH
-                        && disabledRules.contains(DowningRule.QUORUM_FOR_THE_DEAD));
+                || (decision.ground() == Decision.Ground.CRASH && faults.disables(DowningRule.QUORUM_FOR_THE_DEAD));
     }
 
     /**

@@ -14,10 +14,11 @@ import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.record.RecordChallenge;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -65,7 +66,7 @@ public final class DowningStateMachine {
 
     private final NodeId self;
     private final DowningSettings settings;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final Standings standings;
     private final LeaseHolder holder;
     private final RenewalScheduler renewals;
@@ -92,33 +93,23 @@ public final class DowningStateMachine {
     private boolean hasDownedSelf;
 
     /** Creates the state machine of a node that has just started and is not a member yet. */
-    public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos) {
-        this(self, settings, nowNanos, EnumSet.noneOf(DowningRule.class));
-    }
-
-    /**
-     * Creates a state machine with the given rules disabled. This plants bugs on purpose and is for simulations only.
-     */
-    public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos, Set<DowningRule> disabledRules) {
-        this(self, settings, nowNanos, disabledRules, new Standings(self, settings.strategy(), disabledRules));
+    public DowningStateMachine(NodeId self, DowningSettings settings, long nowNanos, PlantedFaults faults) {
+        this(self, settings, nowNanos, faults, new Standings(self, settings.strategy(), faults));
     }
 
     private DowningStateMachine(
-            NodeId self, DowningSettings settings, long nowNanos, Set<DowningRule> disabledRules, Standings standings) {
+            NodeId self, DowningSettings settings, long nowNanos, PlantedFaults faults, Standings standings) {
         this.self = self;
         this.standings = standings;
         this.settings = settings;
-        this.disabledRules = EnumSet.noneOf(DowningRule.class);
-        this.disabledRules.addAll(disabledRules);
+        this.faults = faults;
         this.deadMembers = new DeadMemberTracker(settings.renewInterval().toNanos());
-        this.recordedVoters = new RecordedVoters(self, this.disabledRules);
+        this.recordedVoters = new RecordedVoters(self, faults);
         this.exitHints = new ExitHints(settings);
         this.confirmation = new RecordConfirmation(nowNanos);
-        this.recordUpdater =
-                new ClusterRecordUpdater(self, recordedVoters, confirmation, settings, this.disabledRules, nowNanos);
-        this.holder = new LeaseHolder(
-                self, settings, deadMembers, recordedVoters, recordUpdater, this.disabledRules, nowNanos);
-        this.renewals = new RenewalScheduler(self, settings, holder, this.disabledRules, nowNanos);
+        this.recordUpdater = new ClusterRecordUpdater(self, recordedVoters, confirmation, settings, faults, nowNanos);
+        this.holder = new LeaseHolder(self, settings, deadMembers, recordedVoters, recordUpdater, faults, nowNanos);
+        this.renewals = new RenewalScheduler(self, settings, holder, faults, nowNanos);
         this.grantor = new LeaseGrantor(
                 self,
                 deadMembers,
@@ -127,20 +118,21 @@ public final class DowningStateMachine {
                 confirmation,
                 settings.lease().plus(settings.guard()).toNanos(),
                 nowNanos);
-        this.candidates = new DowningCandidates(self, settings, deadMembers, this.disabledRules, nowNanos);
+        this.candidates = new DowningCandidates(self, settings, deadMembers, faults, nowNanos);
         this.leaseless = new LeaselessMembers(settings.lease().toNanos());
         this.externalLease = new ExternalLease(settings.strategy());
-        this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder, grantor, this.disabledRules);
+        this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder, grantor, faults);
         this.judgement = Judgement.of(picture, settings.strategy());
         this.publishedExpiryNanos = nowNanos;
+        this.renewalNumber = renewalBase(self);
     }
 
     /**
-     * Numbers the renewals from a start that depends on this node's uid. Call this before the first input. A vote is
-     * sent to an address, so one for another node at this address could otherwise be taken for a grant.
+     * Returns the number after which a node's renewals begin. It depends on the uid, because a vote is sent to an
+     * address, and one for an earlier node at that address must not be taken for a grant.
      */
-    public void useOwnRenewalNumbers() {
-        renewalNumber = (self.uid() * UID_MULTIPLIER) >>> (Long.SIZE - RENEWAL_START_BITS);
+    static long renewalBase(NodeId node) {
+        return (node.uid() * UID_MULTIPLIER) >>> (Long.SIZE - RENEWAL_START_BITS);
     }
 
     /**
@@ -240,8 +232,7 @@ public final class DowningStateMachine {
 
     /** Replaces the set of other nodes that advertise that they have no lease. */
     public void setLeaselessPeers(Set<NodeId> peers) {
-        // Planted bug (simulation only): with the rule disabled, one slow member keeps its shards forever.
-        leaseless.setAdvertised(disabledRules.contains(DowningRule.LEASELESS_MEMBERS_GO) ? Set.of() : peers);
+        leaseless.setAdvertised(faults.disables(DowningRule.LEASELESS_MEMBERS_GO) ? Set.of() : peers);
     }
 
     /** Notes that this node hosts actors that do not check the lease, so that it stops within their removal margin. */
@@ -288,10 +279,9 @@ public final class DowningStateMachine {
 
     /** Handles the result of a {@link DowningOutput.ProbePort}. */
     public List<DowningOutput> onPortProbed(long nowNanos, NodeId node, PortStatus portStatus) {
-        // Planted bug (simulation only): with a rule disabled, a refusal or a timeout counts as proof of an exit.
         boolean provesExit = portStatus == PortStatus.REFUSED_DIRECTLY
-                || (portStatus == PortStatus.REFUSED && disabledRules.contains(DowningRule.REFUSAL_IS_NO_PROOF))
-                || (portStatus == PortStatus.INCONCLUSIVE && disabledRules.contains(DowningRule.SILENCE_IS_NO_PROOF));
+                || (portStatus == PortStatus.REFUSED && faults.disables(DowningRule.REFUSAL_IS_NO_PROOF))
+                || (portStatus == PortStatus.INCONCLUSIVE && faults.disables(DowningRule.SILENCE_IS_NO_PROOF));
         deadMembers.onProbeResult(nowNanos, node, provesExit ? PortStatus.REFUSED_DIRECTLY : portStatus);
         if (portStatus == PortStatus.REFUSED) {
             exitHints.add(nowNanos, node);
@@ -397,7 +387,7 @@ public final class DowningStateMachine {
      * that other members do not discard its renewals as stale.
      */
     public DowningStateMachine createReplacement(long nowNanos) {
-        DowningStateMachine next = new DowningStateMachine(self, settings, nowNanos, disabledRules, standings);
+        DowningStateMachine next = new DowningStateMachine(self, settings, nowNanos, faults, standings);
         next.renewalNumber = renewalNumber;
         return next;
     }
@@ -547,8 +537,7 @@ public final class DowningStateMachine {
             return;
         }
         boolean hasLease = holder.hasLease(nowNanos);
-        // Planted bug (simulation only): with the rule disabled, a node that the dead members had fenced can continue.
-        deadMembers.updateOutlived(hasLease || disabledRules.contains(DowningRule.LEASE_OUTLIVES_THE_DEAD));
+        deadMembers.updateOutlived(hasLease || faults.disables(DowningRule.LEASE_OUTLIVES_THE_DEAD));
         if (hasLease && holder.expiryNanos() - nowNanos < settings.lease().toNanos() * 2 / 3) {
             SortedSet<NodeId> silent =
                     holder.membersWithoutGrant(picture.census().present());

@@ -7,13 +7,14 @@ import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -24,7 +25,7 @@ import java.util.function.Predicate;
  */
 final class LeaseHolder {
     private final NodeId self;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final long leaseDurationNanos;
     private final OwnLease lease;
     private final JointQuorum jointQuorum;
@@ -45,14 +46,14 @@ final class LeaseHolder {
             DeadMemberTracker deadMembers,
             RecordedVoters recordedVoters,
             ClusterRecordUpdater recordUpdater,
-            Set<DowningRule> disabledRules,
+            PlantedFaults faults,
             long nowNanos) {
         this.self = self;
         this.recordUpdater = recordUpdater;
-        this.disabledRules = disabledRules;
+        this.faults = faults;
         this.leaseDurationNanos = settings.lease().toNanos();
         this.lease = new OwnLease(leaseDurationNanos, nowNanos);
-        this.jointQuorum = new JointQuorum(self, settings.strategy(), deadMembers, recordedVoters, disabledRules);
+        this.jointQuorum = new JointQuorum(self, settings.strategy(), deadMembers, recordedVoters, faults);
         this.selfDowningTimer = new SelfDowningTimer(settings, nowNanos);
     }
 
@@ -137,8 +138,7 @@ final class LeaseHolder {
             recentVoters.clear();
             hasLateVote = false;
         }
-        // Planted bug (simulation only): with the rule disabled, slow nodes time out together.
-        if (isLateQuorum && !disabledRules.contains(DowningRule.LATE_VOTES_COUNT)) {
+        if (isLateQuorum && !faults.disables(DowningRule.LATE_VOTES_COUNT)) {
             selfDowningTimer.restartWait();
         }
         return isLateQuorum;
@@ -171,9 +171,7 @@ final class LeaseHolder {
         if (jointQuorum.isSelfVoter()
                 && (lease.isValid(nowNanos) || recordUpdater.mayBeginLease(nowNanos))
                 && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
-            // Planted bug (simulation only): with the rule disabled, the lease runs from the grant and can outlast the
-            // voters' wait.
-            if (disabledRules.contains(DowningRule.LEASE_FROM_SENDING)) {
+            if (faults.disables(DowningRule.LEASE_FROM_SENDING)) {
                 lease.extendUntil(nowNanos + leaseDurationNanos);
             }
             if (lease.isValid(nowNanos)) {
@@ -430,7 +428,7 @@ final class LeaseHolder {
         private final Strategy strategy;
         private final DeadMemberTracker deadMembers;
         private final RecordedVoters recordedVoters;
-        private final Set<DowningRule> disabledRules;
+        private final PlantedFaults faults;
         private final List<Census> pastMemberships = new ArrayList<>();
         private final SortedSet<NodeId> exemptMembers = new TreeSet<>();
         private final SortedSet<NodeId> quarantinedBy = new TreeSet<>();
@@ -442,12 +440,12 @@ final class LeaseHolder {
                 Strategy strategy,
                 DeadMemberTracker deadMembers,
                 RecordedVoters recordedVoters,
-                Set<DowningRule> disabledRules) {
+                PlantedFaults faults) {
             this.self = self;
             this.strategy = strategy;
             this.deadMembers = deadMembers;
             this.recordedVoters = recordedVoters;
-            this.disabledRules = disabledRules;
+            this.faults = faults;
         }
 
         /**
@@ -492,10 +490,8 @@ final class LeaseHolder {
          * holds a lease and the living members are not a quorum.
          */
         boolean excludeIfFailedJoiner(NodeId node) {
-            // Planted bug (simulation only): with the rule disabled, failed joiners keep counting against the
-            // survivors.
             return !Standing.isVoter(census, node)
-                    && !disabledRules.contains(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)
+                    && !faults.disables(DowningRule.FAILED_JOINERS_DO_NOT_COUNT)
                     && failedJoiners.add(node);
         }
 
@@ -527,15 +523,11 @@ final class LeaseHolder {
             SortedSet<NodeId> deadJoiners = new TreeSet<>(failedJoiners);
             deadJoiners.removeIf(node -> !deadMembers.isDead(node));
             Census living = census.without(deadJoiners).without(recordedVoters.formerMembers());
-            // Planted bug (simulation only): with the rule disabled, downed members stop counting before they are
-            // removed.
-            Census counted =
-                    disabledRules.contains(DowningRule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
-            // Planted bug (simulation only): with ONE_HALF_WINS disabled, both halves of a tie are quorums.
+            Census counted = faults.disables(DowningRule.DOWN_STILL_COUNTS) ? living.without(census.down()) : living;
             return (strategy.holds(counted, side)
                             && recordedVoters.isQuorum(census, side, deadJoiners)
                             && recordedVoters.keepsAllocations(census, side))
-                    || (disabledRules.contains(DowningRule.ONE_HALF_WINS)
+                    || (faults.disables(DowningRule.ONE_HALF_WINS)
                             && 2 * side.size() == census.present().size());
         }
 

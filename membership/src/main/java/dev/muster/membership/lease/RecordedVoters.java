@@ -7,6 +7,8 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +36,7 @@ final class RecordedVoters {
     private static final int EXTRA_ALLOCATION_REPLICAS = 3;
 
     private final NodeId self;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final SortedSet<NodeId> potentialVoters = new TreeSet<>();
     private ClusterRecord record = ClusterRecord.NONE;
     /** The record's list of former members as a set, because the list can be long and is consulted for every vote. */
@@ -43,9 +45,9 @@ final class RecordedVoters {
     private boolean isAnswering;
     private @Nullable ClusterRecord pendingWrite;
 
-    RecordedVoters(NodeId self, Set<DowningRule> disabledRules) {
+    RecordedVoters(NodeId self, PlantedFaults faults) {
         this.self = self;
-        this.disabledRules = disabledRules;
+        this.faults = faults;
     }
 
     /** Returns the newest record that this node has seen. */
@@ -142,8 +144,7 @@ final class RecordedVoters {
      * {@code failedJoiners} never became up and do not count against it.
      */
     boolean isQuorum(Census census, SortedSet<NodeId> side, SortedSet<NodeId> failedJoiners) {
-        // Planted bug (simulation only): with the rule disabled, the record is ignored.
-        if (!hasRecord() || disabledRules.contains(DowningRule.RECORDED_VOTERS)) {
+        if (!hasRecord() || faults.disables(DowningRule.RECORDED_VOTERS)) {
             return true;
         }
         if (record.voters().size() == 1 && record.voters().contains(self) && pendingWrite == null) {
@@ -156,9 +157,8 @@ final class RecordedVoters {
         countedAgainst.removeAll(side);
         int votersOnSide = Split.among(Split.among(record.voters(), census.certain()), side)
                 .size();
-        // Planted bug (simulation only): with the rule disabled, both halves of a tie are quorums.
         return votersOnSide > countedAgainst.size()
-                || (votersOnSide == countedAgainst.size() && disabledRules.contains(DowningRule.STORE_BREAKS_TIES));
+                || (votersOnSide == countedAgainst.size() && faults.disables(DowningRule.STORE_BREAKS_TIES));
     }
 
     /** Returns whether there is a record but no member is up or leaving, as when this node is the last one to exit. */
@@ -233,15 +233,13 @@ final class RecordedVoters {
     Optional<ClusterRecord> computeSurvivorRecord(
             SortedSet<NodeId> dead, Predicate<NodeId> hasOutlived, Census census) {
         SortedSet<NodeId> survivors = Split.without(Split.among(record.voters(), notExiting(census)), dead);
-        // Planted bug (simulation only): with the rule disabled, a minority never continues.
         if (!survivors.contains(self)
                 || !Standing.isVoter(census, self)
                 || formerMembers.containsAll(dead)
-                || disabledRules.contains(DowningRule.SURVIVORS_CONTINUE)) {
+                || faults.disables(DowningRule.SURVIVORS_CONTINUE)) {
             return Optional.empty();
         }
-        // Planted bug (simulation only): with the rule disabled, this node's own proof is enough.
-        boolean isConfirmed = disabledRules.contains(DowningRule.EVERY_SURVIVOR_CONFIRMS)
+        boolean isConfirmed = faults.disables(DowningRule.EVERY_SURVIVOR_CONFIRMS)
                 ? hasOutlived.test(self)
                 : survivors.stream().allMatch(hasOutlived);
         return isConfirmed && includesAllocationReplica(survivors, census)
@@ -280,8 +278,7 @@ final class RecordedVoters {
     private boolean includesAllocationReplica(SortedSet<NodeId> survivors, Census census) {
         int members = notExiting(census).size();
         int replicas = members / 2 + 1 + EXTRA_ALLOCATION_REPLICAS;
-        // Planted bug (simulation only): with the rule disabled, any number of survivors is enough.
-        return survivors.size() + replicas > members || disabledRules.contains(DowningRule.ALLOCATIONS_SURVIVE);
+        return survivors.size() + replicas > members || faults.disables(DowningRule.ALLOCATIONS_SURVIVE);
     }
 
     private ClusterRecord createEvictionRecord(SortedSet<NodeId> survivors, SortedSet<NodeId> evicted) {

@@ -1,9 +1,10 @@
 package dev.muster.membership.lease;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -19,7 +20,7 @@ final class RenewalScheduler {
 
     private final NodeId self;
     private final LeaseHolder holder;
-    private final Set<DowningRule> disabledRules;
+    private final PlantedFaults faults;
     private final long leaseDurationNanos;
     private final long intervalNanos;
     /** The latest renewal, addressed to each member that has not been sent it yet. */
@@ -31,11 +32,10 @@ final class RenewalScheduler {
     private long nextRenewalNanos;
     private boolean isUrgent;
 
-    RenewalScheduler(
-            NodeId self, DowningSettings settings, LeaseHolder holder, Set<DowningRule> disabledRules, long nowNanos) {
+    RenewalScheduler(NodeId self, DowningSettings settings, LeaseHolder holder, PlantedFaults faults, long nowNanos) {
         this.self = self;
         this.holder = holder;
-        this.disabledRules = disabledRules;
+        this.faults = faults;
         this.leaseDurationNanos = settings.lease().toNanos();
         this.intervalNanos = settings.renewInterval().toNanos();
         this.nextRenewalNanos = nowNanos;
@@ -50,8 +50,7 @@ final class RenewalScheduler {
     }
 
     boolean isLargeCluster(int memberCount) {
-        // Simulation only: with the rule disabled, a small cluster behaves like a large one. This is safe.
-        return memberCount > MAX_SMALL_CLUSTER_SIZE || disabledRules.contains(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
+        return memberCount > MAX_SMALL_CLUSTER_SIZE || faults.disables(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
     }
 
     void onVote(NodeId voter) {
@@ -65,10 +64,9 @@ final class RenewalScheduler {
     /** Sends {@code renewal} to all of {@code members}, or to a subset if the renewal is routine. */
     void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, List<DowningOutput> outputs) {
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
-        // Planted bug (simulation only): with the rule disabled, a failed renewal does not widen the next one.
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
-                && (wasRecentlyRenewed || disabledRules.contains(DowningRule.ASK_THE_REST));
+                && (wasRecentlyRenewed || faults.disables(DowningRule.ASK_THE_REST));
         // A small cluster has no margin, so one silent member would delay every second renewal.
         silentMembers.retainAll(members);
         boolean maySkipMembers = isRoutine && (isLargeCluster(members.size()) || silentMembers.isEmpty());
@@ -108,10 +106,7 @@ final class RenewalScheduler {
     void sendDeferredIfNoQuorum(long nowNanos, List<DowningOutput> outputs) {
         long sentNanos = nextRenewalNanos - intervalNanos;
         boolean lacksQuorum = sentNanos + leaseDurationNanos - holder.expiryNanos() > 0;
-        // Planted bug (simulation only): with the rule disabled, the skipped members are never asked.
-        if (lacksQuorum
-                && nowNanos - sentNanos >= intervalNanos / 3
-                && !disabledRules.contains(DowningRule.ASK_THE_REST)) {
+        if (lacksQuorum && nowNanos - sentNanos >= intervalNanos / 3 && !faults.disables(DowningRule.ASK_THE_REST)) {
             outputs.addAll(deferredSends);
             deferredSends.clear();
         }

@@ -8,8 +8,9 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.downing.Voter;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -46,14 +47,11 @@ final class Standings {
 
     private boolean hasSeenOthers;
 
-    Standings(NodeId self, Strategy strategy, Set<DowningRule> disabledRules) {
+    Standings(NodeId self, Strategy strategy, PlantedFaults faults) {
         this.self = self;
         // An external lease lets any side survive, and only a voter competes for it.
-        // Planted bug (simulation only): with the rule disabled, a member is a voter as soon as it is up.
-        this.isEnabled =
-                !(strategy instanceof LeaseMajority) && !disabledRules.contains(DowningRule.ONLY_STARTED_NODES_VOTE);
-        // Planted bug (simulation only): with the rule disabled, a node becomes a voter on its own.
-        this.needsAllGrants = !disabledRules.contains(DowningRule.ALL_MEMBERS_ADMIT_A_VOTER);
+        this.isEnabled = !(strategy instanceof LeaseMajority) && !faults.disables(DowningRule.ONLY_STARTED_NODES_VOTE);
+        this.needsAllGrants = !faults.disables(DowningRule.ALL_MEMBERS_ADMIT_A_VOTER);
     }
 
     Standing own() {

@@ -3,6 +3,8 @@ package dev.muster.membership.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.PlantedFaults;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +12,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class AdmissionCheckTest {
@@ -22,15 +23,15 @@ class AdmissionCheckTest {
     private static final long MAX_ROUND_TRIP = 3_000_000_000L;
 
     private final FormationView view = new FormationView(JOINER, 0);
-    private final AdmissionCheck joiner = new AdmissionCheck(JOINER, view, true, MAX_ROUND_TRIP, 0);
-    private final AdmissionCheck member =
-            new AdmissionCheck(MEMBER, new FormationView(MEMBER, 0), true, MAX_ROUND_TRIP, 0);
+    private final AdmissionCheck joiner = new AdmissionCheck(context(JOINER, true), view);
+    private AdmissionCheck member = new AdmissionCheck(context(MEMBER, true), new FormationView(MEMBER, 0));
     private final SortedSet<NodeId> members = new TreeSet<>(List.of(MEMBER, PREDECESSOR));
     private final List<FormationOutput> outputs = new ArrayList<>();
 
-    @BeforeEach
-    void enable() {
-        member.enable(true);
+    private static FormationContext context(NodeId self, boolean isLeaseEnforced) {
+        FormationSettings settings = FormationSettings.lan(new ContactSource.Dns("nodes", 1), 2);
+        return new FormationContext(
+                self, 0, 0, settings, Duration.ofSeconds(4), 1, isLeaseEnforced, PlantedFaults.NONE);
     }
 
     @Test
@@ -71,7 +72,7 @@ class AdmissionCheckTest {
 
     @Test
     void a_member_without_enforced_leases_leaves_the_predecessor_to_pekko() {
-        member.enable(false);
+        member = new AdmissionCheck(context(MEMBER, false), new FormationView(MEMBER, 0));
         seeMember(true);
 
         assertThat(askMember(true)).isTrue();

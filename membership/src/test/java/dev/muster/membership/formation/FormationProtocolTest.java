@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -120,12 +121,12 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Vote(attempt, FormationMessage.Maturity.MATURE));
         assertThat(kinds()).contains("Form", "Send Invite", "Advertise FORMING");
         members(1);
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(attempt));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(attempt)));
 
         members(2);
 
         assertThat(kinds()).contains("Send Confirm", "Advertise MEMBER");
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(attempt));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(attempt)));
     }
 
     @Test
@@ -276,7 +277,7 @@ class FormationProtocolTest {
 
         members(3);
 
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(99));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(99)));
     }
 
     @Test
@@ -337,7 +338,7 @@ class FormationProtocolTest {
         }
 
         assertThat(kinds()).doesNotContain("Dissolve");
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(9));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(9)));
     }
 
     @Test
@@ -365,9 +366,11 @@ class FormationProtocolTest {
 
         assertThat(outputs)
                 .containsExactly(
-                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE)),
-                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.VALID)),
-                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE)));
+                        new FormationOutput.Advertise(own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))),
+                        new FormationOutput.Advertise(
+                                own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.VALID))),
+                        new FormationOutput.Advertise(
+                                own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))));
     }
 
     @Test
@@ -381,7 +384,7 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Invite(7));
 
         assertThat(outputs).contains(new FormationOutput.Join(7, List.of(B)));
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(7));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(7)));
     }
 
     @Test
@@ -420,11 +423,11 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Invite(7));
         members(2);
         receive(C, new FormationMessage.Confirm(7));
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(7));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(7)));
 
         peers(C, AdvertisedState.member(7));
 
-        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(7));
+        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(7)));
     }
 
     @Test
@@ -507,7 +510,14 @@ class FormationProtocolTest {
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1));
         outputs.clear();
-        return new FormationProtocol(new NodeStartTime(self, START, 1_000), settings, null, new SplittableRandom(1));
+        return new FormationProtocol(
+                new FormationContext(self, START, 1_000, settings, null, 0, true, PlantedFaults.NONE),
+                new SplittableRandom(1));
+    }
+
+    /** The node under test takes part in the admission check, while its peers admit it without one. */
+    private static AdvertisedState own(AdvertisedState state) {
+        return state.withChecksAddresses(true);
     }
 
     private long now() {

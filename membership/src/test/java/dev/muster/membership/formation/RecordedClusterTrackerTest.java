@@ -6,11 +6,11 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,10 @@ class RecordedClusterTrackerTest {
     private static final NodeId EARLIER_A = new NodeId("a", 1, 9);
     private static final VoterEvidence NO_EVIDENCE = VoterEvidence.ofExited(new TreeSet<>());
 
-    private final RecordedClusterTracker tracker = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
+    private static final FormationContext CONTEXT = new FormationContext(
+            A, 0, 0, FormationSettings.lan(new ContactSource.Store(), 1), LEASE, 1, true, PlantedFaults.NONE);
+
+    private final RecordedClusterTracker tracker = new RecordedClusterTracker(CONTEXT);
     private final FormationView view = new FormationView(A, 0);
     private final StrangerFilter strangers = new StrangerFilter();
     private ClusterRecord stored = ClusterRecord.NONE;
@@ -203,7 +206,7 @@ class RecordedClusterTrackerTest {
     }
 
     private static RecordedClusterTracker knowing(ClusterRecord present) {
-        RecordedClusterTracker recordedCluster = new RecordedClusterTracker(A, LEASE, Set.of(), 0);
+        RecordedClusterTracker recordedCluster = new RecordedClusterTracker(CONTEXT);
         recordedCluster.onRecordReceived(0, present, NO_EVIDENCE);
         return recordedCluster;
     }

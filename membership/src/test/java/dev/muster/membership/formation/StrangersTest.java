@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,11 +23,7 @@ class StrangersTest {
     private static final NodeId OTHER = new NodeId("c", 1, 3);
     private static final ClusterRecord RECORD = ClusterRecord.NONE.next(9, new TreeSet<>(List.of(MEMBER)), List.of());
 
-    private final FormationProtocol node = new FormationProtocol(
-            new NodeStartTime(SELF, 0, 0),
-            FormationSettings.lan(new ContactSource.Dns("nodes", 1), 2),
-            Duration.ofSeconds(3),
-            new SplittableRandom(1));
+    private FormationProtocol node;
     private final List<FormationOutput> outputs = new ArrayList<>();
     private long nowNanos;
 
@@ -63,7 +60,7 @@ class StrangersTest {
 
     @Test
     void a_member_without_a_store_advertises_that_of_its_cluster_and_does_not_yield() {
-        startWithRecord(ClusterRecord.UNKEPT);
+        start(0, ClusterRecord.UNKEPT);
         joinThrough(recorded(9, STORE));
 
         seeForLong(Map.of(MEMBER, recorded(9, STORE), OTHER, AdvertisedState.member(5)));
@@ -74,7 +71,7 @@ class StrangersTest {
 
     @Test
     void members_without_a_store_yield_to_the_recorded_cluster_that_has_replaced_their_hosts() {
-        startWithRecord(ClusterRecord.UNKEPT);
+        start(0, ClusterRecord.UNKEPT);
         joinThrough(recorded(5, STORE));
 
         seeForLong(Map.of(OTHER, recorded(9, STORE)));
@@ -88,11 +85,14 @@ class StrangersTest {
     }
 
     private void startWithStore() {
-        node.setStoreId(STORE);
-        startWithRecord(RECORD);
+        start(STORE, RECORD);
     }
 
-    private void startWithRecord(ClusterRecord record) {
+    private void start(long storeId, ClusterRecord record) {
+        FormationSettings settings = FormationSettings.lan(new ContactSource.Dns("nodes", 1), 2);
+        node = new FormationProtocol(
+                new FormationContext(SELF, 0, 0, settings, Duration.ofSeconds(3), storeId, true, PlantedFaults.NONE),
+                new SplittableRandom(1));
         node.tick(nowNanos);
         node.onRecordReceived(nowNanos, record, VoterEvidence.ofExited(new TreeSet<>()));
     }

@@ -12,6 +12,7 @@ import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
@@ -74,7 +75,8 @@ public final class DowningHarness {
                         Duration.ofSeconds(3),
                         Duration.ofMillis(500),
                         Duration.ofSeconds(5)),
-                START);
+                START,
+                PlantedFaults.NONE);
     }
 
     /** Converts milliseconds since the start to the state machine's nanosecond clock. */
@@ -110,11 +112,18 @@ public final class DowningHarness {
         return answered(downing.receive(now(), from, new LeaseMessage.Renew(number, List.of(claims))));
     }
 
-    List<DowningOutput> votes(NodeId from, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
+    /** Delivers a vote on this node's renewal with the given ordinal, which starts at 1. */
+    List<DowningOutput> votes(NodeId from, long ordinal, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
         return answered(downing.receive(
                 now(),
                 from,
-                new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), peerConfirmedNanos)));
+                new LeaseMessage.Vote(
+                        DowningStateMachine.renewalBase(self) + ordinal,
+                        grant,
+                        List.of(remainingLeases),
+                        0,
+                        List.of(),
+                        peerConfirmedNanos)));
     }
 
     /** Delivers a cluster record update from {@code from}. */
@@ -169,7 +178,11 @@ public final class DowningHarness {
                 RemainingLease[] remainingLeases = renewal.claims().stream()
                         .map(claim -> new RemainingLease(claim.node(), 0))
                         .toArray(RemainingLease[]::new);
-                all.addAll(votes(send.to(), renewal.number(), LeaseMessage.Grant.GRANTED, remainingLeases));
+                all.addAll(votes(
+                        send.to(),
+                        renewal.number() - DowningStateMachine.renewalBase(self),
+                        LeaseMessage.Grant.GRANTED,
+                        remainingLeases));
             }
         }
         for (DowningOutput.ProbePort attempt : only(DowningOutput.ProbePort.class, outputs)) {
@@ -228,8 +241,9 @@ public final class DowningHarness {
         return outputs.stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
-    static DowningOutput renewal(NodeId to, long number, Claim... claims) {
-        return new DowningOutput.Send(to, new LeaseMessage.Renew(number, List.of(claims)));
+    static DowningOutput renewal(NodeId to, long ordinal, Claim... claims) {
+        return new DowningOutput.Send(
+                to, new LeaseMessage.Renew(DowningStateMachine.renewalBase(A) + ordinal, List.of(claims)));
     }
 
     static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {

@@ -502,7 +502,7 @@ class DowningStateMachineTest {
 
         long last = lastNumber(node.run(500));
         node.beginAnew();
-        assertThat(node.look("{A, B, C}")).contains(renewal(C, last + 1));
+        assertThat(node.look("{A, B, C}")).contains(renewal(C, last - DowningStateMachine.renewalBase(A) + 1));
         assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
     }
 

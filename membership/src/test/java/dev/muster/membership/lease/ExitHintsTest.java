@@ -92,10 +92,10 @@ class ExitHintsTest {
 
     @Test
     void votes_for_an_earlier_node_at_the_same_address_grant_nothing() {
-        node.downing.useOwnRenewalNumbers();
+
         node.look("{A, B, C}");
 
-        node.votes(B, 1, LeaseMessage.Grant.GRANTED);
+        node.downing.receive(node.now(), B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of()));
 
         assertThat(node.isEntitled()).isFalse();
     }

@@ -16,11 +16,11 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -35,7 +35,7 @@ class LeaseGrantorTest {
     private final DeadMemberTracker deadMembers = new DeadMemberTracker(10);
     private final ExitHints exitHints = new ExitHints(DowningSettings.lan());
     private final LeaseGrantor grantor = new LeaseGrantor(
-            A, deadMembers, exitHints, new RecordedVoters(A, Set.of()), new RecordConfirmation(0), 100, 0);
+            A, deadMembers, exitHints, new RecordedVoters(A, PlantedFaults.NONE), new RecordConfirmation(0), 100, 0);
     private final SortedMap<NodeId, Long> numbers = new TreeMap<>();
     private final SortedSet<NodeId> out = new TreeSet<>();
     private Picture picture = Picture.EMPTY;

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -209,7 +210,8 @@ class RecordConfirmationTest {
                 A,
                 new DowningSettings(
                         lan.strategy(), Duration.ofSeconds(40), lan.lease(), lan.guard(), lan.giveUpAfter()),
-                node.now());
+                node.now(),
+                PlantedFaults.NONE);
         node.startRecordedCluster("{A, B}");
         node.downing.onUnleasedActorsStarted();
         node.voting.clear();

@@ -11,16 +11,16 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.PartitionSketch;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Tests which members A counts as voters, given its cluster record and its membership view. */
 class RecordedVotersTest {
-    private final RecordedVoters recordedVoters = new RecordedVoters(A, Set.of());
+    private final RecordedVoters recordedVoters = new RecordedVoters(A, PlantedFaults.NONE);
     private Census census = Census.EMPTY;
 
     private void see(String sketch) {

@@ -13,6 +13,7 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class StandingsTest {
-    private final Standings standings = new Standings(B, new KeepMajority(""), Set.of());
+    private final Standings standings = new Standings(B, new KeepMajority(""), PlantedFaults.NONE);
 
     @Test
     void a_started_node_becomes_a_voter_when_the_last_member_has_granted_a_renewal() {
@@ -84,7 +85,7 @@ class StandingsTest {
 
     @Test
     void every_member_is_a_voter_with_an_external_lease() {
-        Standings external = new Standings(B, new LeaseMajority("", Duration.ZERO, Duration.ZERO), Set.of());
+        Standings external = new Standings(B, new LeaseMajority("", Duration.ZERO, Duration.ZERO), PlantedFaults.NONE);
 
         external.onViewChanged(view(up(A, 1), up(B, 2), up(C, 3)));
 
@@ -93,7 +94,7 @@ class StandingsTest {
 
     @Test
     void a_side_ignores_no_more_starting_members_than_the_shard_allocations_allow() {
-        RecordedVoters voters = new RecordedVoters(A, Set.of());
+        RecordedVoters voters = new RecordedVoters(A, PlantedFaults.NONE);
         List<Voter> members = new ArrayList<>(List.of(Voter.of(A, Phase.UP, 1)));
         for (int index = 0; index < 8; index++) {
             members.add(up(new NodeId("joiner", 7_000 + index, index), 2 + index));

@@ -5,10 +5,9 @@ import dev.muster.faults.Fault;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.membership.downing.KeepMajority;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
-import dev.muster.simulation.formation.FormationSimulation;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates a cluster from the start of its first node, including formation, downing, an optional shared database, and
@@ -53,24 +51,13 @@ public final class ClusterLifecycleRun {
          * The nodes share no database that records the active cluster, so two separately formed clusters may both serve
          * shards until they discover each other.
          */
-        NONE;
-
-        /**
-         * Returns the longest time for which a node's lease can remain valid, including the safety margin, or null if
-         * the nodes share no database. The cluster formation protocol takes this value as a parameter.
-         */
-        public @Nullable Duration longestLease() {
-            return this == SHARED ? LEASE.plus(GUARD) : null;
-        }
+        NONE
     }
 
     private final DowningWorld world;
 
     private ClusterLifecycleRun(
-            long seed,
-            StoreMode storeMode,
-            FormationSimulation.ProtocolFactory protocolFactory,
-            Set<DowningRule> disabledRules) {
+            long seed, StoreMode storeMode, Set<FormationRule> disabledFormationRules, Set<DowningRule> disabledRules) {
         boolean hasStore = storeMode == StoreMode.SHARED;
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 17);
         int nodes = random.nextInt(1, MAX_NODES + 1);
@@ -107,7 +94,7 @@ public final class ClusterLifecycleRun {
                 FormationSetup.of(
                         nodeTable,
                         contactPointCount,
-                        protocolFactory,
+                        disabledFormationRules,
                         hasStore,
                         plan.addressFaults().hasWrongDns()));
         for (int count = lateNodes == 0 ? 0 : random.nextInt(MAX_FAILED_JOINERS + 1); count > 0; count--) {
@@ -147,24 +134,16 @@ public final class ClusterLifecycleRun {
      * passed.
      */
     public static Optional<String> runAndFindViolation(long seed, StoreMode storeMode) {
-        return runAndFindViolation(
-                seed,
-                storeMode,
-                (startTime, settings, random) ->
-                        new FormationProtocol(startTime, settings, storeMode.longestLease(), random),
-                EnumSet.noneOf(DowningRule.class));
+        return runAndFindViolation(seed, storeMode, Set.of(), EnumSet.noneOf(DowningRule.class));
     }
 
     /**
-     * Runs the simulation for one random seed with a custom formation protocol and with some downing rules disabled.
+     * Runs the simulation for one random seed with some rules of formation and downing disabled.
      * Returns a description of the violated invariant, or empty if the run passed.
      */
     public static Optional<String> runAndFindViolation(
-            long seed,
-            StoreMode storeMode,
-            FormationSimulation.ProtocolFactory protocolFactory,
-            Set<DowningRule> disabledRules) {
-        ClusterLifecycleRun run = new ClusterLifecycleRun(seed, storeMode, protocolFactory, disabledRules);
+            long seed, StoreMode storeMode, Set<FormationRule> disabledFormationRules, Set<DowningRule> disabledRules) {
+        ClusterLifecycleRun run = new ClusterLifecycleRun(seed, storeMode, disabledFormationRules, disabledRules);
         return run.world.runAndCatchViolation(() -> {
             run.world.runFaultPeriod();
             run.world.startNodesAtFreeAddresses();

@@ -1,6 +1,6 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
 import dev.muster.simulation.CoverageCounters;
 import java.time.Duration;
 import java.util.EnumSet;

@@ -7,11 +7,13 @@ import dev.muster.membership.formation.AdvertisedState;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationCodec;
 import dev.muster.membership.formation.FormationCodec.Packet;
+import dev.muster.membership.formation.FormationContext;
 import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.NodeStartTime;
+import dev.muster.membership.lease.DowningSettings;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
+import dev.muster.membership.rules.PlantedFaults;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SortedMap;
@@ -57,16 +59,19 @@ final class FormationDriver implements FormationOutput.Handler {
         this.node = node;
         this.formationSetup = formationSetup;
         long epochSeconds = BASE_EPOCH_SECONDS + world.network.nowNanos() / (1_000 * DowningWorld.MILLISECOND);
-        this.protocol = formationSetup
-                .protocolFactory()
-                .create(
-                        new NodeStartTime(world.nodeTable.nodeId(node.nodeIndex), node.localClockNanos(), epochSeconds),
-                        formationSetup.settings(),
-                        world.network.newRandomStream("entry " + node.nodeIndex));
+        DowningSettings downing = world.plan.settings();
+        FormationContext context = new FormationContext(
+                world.nodeTable.nodeId(node.nodeIndex),
+                node.localClockNanos(),
+                epochSeconds,
+                formationSetup.settings(),
+                formationSetup.hasStore() ? downing.lease().plus(downing.guard()) : null,
+                formationSetup.hasStore() ? STORE_ID : 0,
+                downing.isLeaseEnforced(),
+                new PlantedFaults(formationSetup.disabledRules()));
+        this.protocol = new FormationProtocol(context, world.network.newRandomStream("entry " + node.nodeIndex));
         this.dnsRandom = world.network.newRandomStream("dns " + node.nodeIndex);
         this.dnsAnswer = formationSetup.contacts();
-        protocol.enableAdmissionCheck(true);
-        protocol.setStoreId(formationSetup.hasStore() ? STORE_ID : 0);
     }
 
     /**

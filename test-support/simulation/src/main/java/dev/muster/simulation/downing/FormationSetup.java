@@ -3,7 +3,8 @@ package dev.muster.simulation.downing;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
-import dev.muster.simulation.formation.FormationSimulation;
+import dev.muster.membership.rules.FormationRule;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -11,14 +12,14 @@ import java.util.TreeSet;
  * The configuration of cluster formation, for the simulations that include it.
  *
  * @param settings the formation settings of every node
- * @param protocolFactory creates each node's formation protocol
+ * @param disabledRules the rules of formation that the nodes break
  * @param contacts the contact points (seed nodes), at which the first nodes run
  * @param hasStore whether a shared database records the active cluster; without one, two clusters may both serve shards
  *     until they discover each other
  */
 record FormationSetup(
         FormationSettings settings,
-        FormationSimulation.ProtocolFactory protocolFactory,
+        Set<FormationRule> disabledRules,
         SortedSet<ContactPoint> contacts,
         boolean hasStore) {
     /**
@@ -28,7 +29,7 @@ record FormationSetup(
     static FormationSetup of(
             NodeTable nodeTable,
             int contactPointCount,
-            FormationSimulation.ProtocolFactory protocolFactory,
+            Set<FormationRule> disabledRules,
             boolean hasStore,
             boolean usesDns) {
         SortedSet<ContactPoint> contacts = new TreeSet<>();
@@ -43,7 +44,7 @@ record FormationSetup(
                                         "cluster.test", contacts.first().port())
                                 : source,
                         FormationSettings.defaultInitialNodes(source)),
-                protocolFactory,
+                disabledRules,
                 contacts,
                 hasStore);
     }

@@ -1,7 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
 import dev.muster.simulation.CoverageCounters;
 import java.util.Optional;
 import java.util.Set;

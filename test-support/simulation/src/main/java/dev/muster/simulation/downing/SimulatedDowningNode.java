@@ -7,6 +7,7 @@ import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningCodec;
 import dev.muster.membership.lease.DowningOutput;
 import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.simulation.downing.SimulatedFrame.PekkoMessage;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -58,8 +59,10 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         this.clockRate = 1 + world.plan.maxClockDrift() * (2 * random.nextDouble() - 1);
         this.daemon = new ClusterDaemonModel(world.nodeTable, nodeIndex, world.plan.weaklyUpTicks());
         this.downing = new DowningStateMachine(
-                world.nodeTable.nodeId(nodeIndex), world.plan.settings(), localClockNanos(), world.disabledRules);
-        downing.useOwnRenewalNumbers();
+                world.nodeTable.nodeId(nodeIndex),
+                world.plan.settings(),
+                localClockNanos(),
+                new PlantedFaults(world.disabledRules));
         this.detector = world.createDetector(this);
         this.region = new ShardRegionModel(world.shards, nodeIndex, (message, to) -> sendPekkoMessage(to, message));
         this.lastReceivedSequences = new long[world.nodeTable.nodeCount];

@@ -8,11 +8,10 @@ import dev.muster.faults.Slowness;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.FormationRule;
 import dev.muster.membership.formation.FormationSettings;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import dev.muster.simulation.NetworkCut;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
 import java.time.Duration;
@@ -90,12 +89,7 @@ public final class StabilityRun {
         FormationSetup formation = new FormationSetup(
                 FormationSettings.lan(
                         usesDns ? new ContactSource.Dns("cluster.test", 1) : new ContactSource.Store(), initialNodes),
-                (startTime, formationSettings, stream) -> new FormationProtocol(
-                        startTime,
-                        formationSettings,
-                        settings.lease().plus(settings.guard()),
-                        stream,
-                        disabledFormationRules),
+                disabledFormationRules,
                 dnsAnswer,
                 true);
         this.world = new DowningWorld(seed, plan, disabledRules, SwimDetector::new, formation);

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.DowningOutput;
 import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import dev.muster.simulation.StateDigest;
@@ -48,7 +49,10 @@ final class ExploredNode implements SimulatedDowningHandler {
         this.nodeIndex = nodeIndex;
         this.daemon = daemon;
         this.downing = new DowningStateMachine(
-                nodeTable.nodeId(nodeIndex), cluster.scenario.settings(), 0, cluster.scenario.disabledRules());
+                nodeTable.nodeId(nodeIndex),
+                cluster.scenario.settings(),
+                0,
+                new PlantedFaults(cluster.scenario.disabledRules()));
         this.reportedGossip = daemon.gossip();
         this.silentRounds = new int[nodeTable.nodeCount];
         this.reassignableAtNanos = new long[nodeTable.nodeCount];

@@ -1,11 +1,9 @@
 package dev.muster.simulation.formation;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.FormationSettings;
-import dev.muster.membership.formation.NodeStartTime;
+import dev.muster.membership.rules.FormationRule;
 import java.util.List;
-import java.util.random.RandomGenerator;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -27,21 +25,7 @@ public final class FormationSimulation {
 
     private static final long MIN_CHAOS_NANOS = 12 * FormationScenario.SECONDS;
 
-    /**
-     * Creates the formation state machine for each simulated node, so that tests can substitute one with some safety
-     * rules disabled.
-     */
-    @FunctionalInterface
-    public interface ProtocolFactory {
-        FormationProtocol create(NodeStartTime startTime, FormationSettings settings, RandomGenerator random);
-    }
-
     private FormationSimulation() {}
-
-    private static FormationProtocol createDefaultProtocol(
-            NodeStartTime startTime, FormationSettings settings, RandomGenerator random) {
-        return new FormationProtocol(startTime, settings, null, random);
-    }
 
     /**
      * Runs one simulation in which 2 to 9 nodes start concurrently and must form a single cluster despite random
@@ -58,7 +42,7 @@ public final class FormationSimulation {
      * @param minChaosNanos the minimum duration of the faults; the seed adds up to 15 seconds
      */
     public static FormationRaceResult run(long seed, int nodeCount, long minChaosNanos) {
-        return run(seed, nodeCount, minChaosNanos, FormationSimulation::createDefaultProtocol);
+        return run(seed, nodeCount, minChaosNanos, Set.of());
     }
 
     /**
@@ -71,8 +55,7 @@ public final class FormationSimulation {
         faultPlan.requireNames(nodeNames(seed, nodeCount));
         FormationScenario scenario =
                 FormationScenario.random(seed, nodeCount, MIN_CHAOS_NANOS).withFaultPlan(faultPlan);
-        return new FormationWorld(seed, scenario, FormationSimulation::createDefaultProtocol)
-                .run(seed, SETTLE_TIMEOUT_NANOS);
+        return new FormationWorld(seed, scenario, Set.of()).run(seed, SETTLE_TIMEOUT_NANOS);
     }
 
     /**
@@ -89,10 +72,10 @@ public final class FormationSimulation {
                 .toList();
     }
 
-    /** Runs one cluster formation simulation, in which the given factory creates each node's state machine. */
+    /** Runs one cluster formation simulation, with the given rules disabled. */
     public static FormationRaceResult run(
-            long seed, int nodeCount, long minChaosNanos, ProtocolFactory protocolFactory) {
-        return new FormationWorld(seed, FormationScenario.random(seed, nodeCount, minChaosNanos), protocolFactory)
+            long seed, int nodeCount, long minChaosNanos, Set<FormationRule> disabledRules) {
+        return new FormationWorld(seed, FormationScenario.random(seed, nodeCount, minChaosNanos), disabledRules)
                 .run(seed, SETTLE_TIMEOUT_NANOS);
     }
 

@@ -4,6 +4,8 @@ import dev.muster.faults.Fault;
 import dev.muster.faults.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.rules.FormationRule;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.NetworkCut;
 import dev.muster.simulation.VirtualNetwork;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -26,7 +29,7 @@ final class FormationWorld {
 
     private final FormationScenario scenario;
     private final VirtualNetwork<FormationFrame> network;
-    private final FormationSimulation.ProtocolFactory protocolFactory;
+    private final PlantedFaults plantedFaults;
     private final List<FormationHost> hosts = new ArrayList<>();
     private final TreeMap<ContactPoint, String> hostNames = new TreeMap<>();
     private final List<FormationScenario.TriggeredCrash> triggeredCrashes;
@@ -37,10 +40,10 @@ final class FormationWorld {
     private long messagesDelivered;
     private @Nullable String violation;
 
-    FormationWorld(long seed, FormationScenario scenario, FormationSimulation.ProtocolFactory protocolFactory) {
+    FormationWorld(long seed, FormationScenario scenario, Set<FormationRule> disabledRules) {
         this.scenario = scenario;
         this.network = new VirtualNetwork<>(seed);
-        this.protocolFactory = protocolFactory;
+        this.plantedFaults = new PlantedFaults(disabledRules);
         this.triggeredCrashes = new ArrayList<>(scenario.triggeredCrashes());
         for (int index = 0; index < scenario.addresses().size(); index++) {
             FormationHost host = new FormationHost(this, scenario.addresses().get(index), index);
@@ -258,7 +261,7 @@ final class FormationWorld {
         return network;
     }
 
-    FormationSimulation.ProtocolFactory protocolFactory() {
-        return protocolFactory;
+    PlantedFaults plantedFaults() {
+        return plantedFaults;
     }
 }

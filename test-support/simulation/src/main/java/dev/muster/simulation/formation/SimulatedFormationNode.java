@@ -6,10 +6,10 @@ import dev.muster.membership.formation.AdvertisedState;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationCodec;
 import dev.muster.membership.formation.FormationCodec.Packet;
+import dev.muster.membership.formation.FormationContext;
 import dev.muster.membership.formation.FormationMessage;
 import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.NodeStartTime;
 import dev.muster.simulation.VirtualTimer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -66,11 +66,17 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         this.clockRate = 0.97 + 0.06 * random.nextDouble();
         this.clockOffsetNanos = random.nextLong(1L << 40) - (1L << 39);
         long epochSeconds = BASE_EPOCH_SECONDS + random.nextLong(MAX_WALL_CLOCK_SKEW_SECONDS);
-        this.protocol = world.protocolFactory()
-                .create(
-                        new NodeStartTime(self, localClockNanos(), epochSeconds),
+        this.protocol = new FormationProtocol(
+                new FormationContext(
+                        self,
+                        localClockNanos(),
+                        epochSeconds,
                         world.scenario().settings(),
-                        random);
+                        null,
+                        0,
+                        true,
+                        world.plantedFaults()),
+                random);
     }
 
     void start() {
@@ -333,12 +339,12 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
 
     @Override
     public void checkPredecessor(FormationOutput.CheckPredecessor output) {
-        throw new AssertionError("there are no node leases in this simulation");
+        // No node has proof of an exit here, so a joiner waits until the members have removed its predecessor.
     }
 
     @Override
     public void reportExit(FormationOutput.ReportExit output) {
-        throw new AssertionError("there are no node leases in this simulation");
+        throw new AssertionError("no node has proof of an exit in this simulation");
     }
 
     @Override

@@ -8,7 +8,6 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.faults.PauseMode;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
-import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.NetworkCut;
 import dev.muster.simulation.VirtualNetwork;
@@ -96,11 +95,7 @@ final class ConnectionFaultsRun {
                 SECOND);
         SortedSet<ContactPoint> dnsAnswer = new TreeSet<>();
         FormationSetup formation = new FormationSetup(
-                profile.formation(new ContactSource.Dns("cluster.test", 1), size / 2 + 1),
-                (startTime, settings, stream) -> new FormationProtocol(
-                        startTime, settings, profile.downing.lease().plus(profile.downing.guard()), stream, Set.of()),
-                dnsAnswer,
-                true);
+                profile.formation(new ContactSource.Dns("cluster.test", 1), size / 2 + 1), Set.of(), dnsAnswer, true);
         this.world = new DowningWorld(seed, plan, Set.of(), profile::createDetector, formation);
         this.network = world.network;
         this.artery = new ArteryModel(world, disabledRules, this::onReplaced);

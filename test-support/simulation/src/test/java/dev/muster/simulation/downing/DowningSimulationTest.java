@@ -2,7 +2,7 @@ package dev.muster.simulation.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
 import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.Explorer;
 import dev.muster.simulation.downing.ExplorationScenario.Disturbance;

@@ -1,8 +1,8 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.DowningRule;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

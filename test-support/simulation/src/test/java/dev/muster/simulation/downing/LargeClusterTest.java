@@ -3,8 +3,8 @@ package dev.muster.simulation.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.DowningRule;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

@@ -5,10 +5,9 @@ import dev.muster.faults.Fault;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.membership.downing.KeepMajority;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.FormationRule;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
 import java.time.Duration;
@@ -76,8 +75,7 @@ final class MajorityLossRun {
         FormationSetup formation = FormationSetup.of(
                 new NodeTable(addresses, 1),
                 addresses - joiners,
-                (startTime, settings, stream) ->
-                        new FormationProtocol(startTime, settings, LEASE.plus(GUARD), stream, disabledFormationRules),
+                disabledFormationRules,
                 true,
                 addressFaults.hasWrongDns());
         this.world = new DowningWorld(seed, plan, disabledRules, formation);

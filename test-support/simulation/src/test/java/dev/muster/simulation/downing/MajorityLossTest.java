@@ -2,8 +2,8 @@ package dev.muster.simulation.downing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.formation.FormationRule;
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;

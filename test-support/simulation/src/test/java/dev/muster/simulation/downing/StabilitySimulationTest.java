@@ -3,8 +3,8 @@ package dev.muster.simulation.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.build.Seeds;
-import dev.muster.membership.formation.FormationRule;
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;

@@ -5,9 +5,8 @@ import dev.muster.faults.Fault;
 import dev.muster.faults.FaultPlan;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.Strategy;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.lease.DowningRule;
 import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.rules.DowningRule;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
 import java.time.Duration;
@@ -47,13 +46,8 @@ final class StartingJoinersRun {
                 AddressFaults.NONE,
                 new FaultPlan(List.of()),
                 SECOND);
-        FormationSetup formation = FormationSetup.of(
-                new NodeTable(addresses, 1),
-                memberCount,
-                (startTime, formationSettings, stream) -> new FormationProtocol(
-                        startTime, formationSettings, hasStore(seed, strategy) ? LEASE.plus(GUARD) : null, stream),
-                hasStore(seed, strategy),
-                false);
+        FormationSetup formation =
+                FormationSetup.of(new NodeTable(addresses, 1), memberCount, Set.of(), hasStore(seed, strategy), false);
         this.world = new DowningWorld(seed, plan, disabledRules, formation);
         world.slowStarters = -1;
         world.maxStartNanos = MAX_START_NANOS;

@@ -8,7 +8,7 @@ import dev.muster.membership.downing.KeepOldest;
 import dev.muster.membership.downing.KeepReferee;
 import dev.muster.membership.downing.StaticQuorum;
 import dev.muster.membership.downing.Strategy;
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -3,9 +3,8 @@ package dev.muster.simulation.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.build.Seeds;
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.FormationRule;
-import dev.muster.membership.lease.DowningRule;
+import dev.muster.membership.rules.DowningRule;
+import dev.muster.membership.rules.FormationRule;
 import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -22,8 +21,7 @@ class ClusterLifecycleSimulationTest {
     private static final int SEEDS = Seeds.share(12);
     private static final int MANY_SEEDS = 3_000;
     private static final Set<FormationRule> ALL = EnumSet.noneOf(FormationRule.class);
-    private static final Set<dev.muster.membership.lease.DowningRule> ALL_OF_DOWNING =
-            EnumSet.noneOf(dev.muster.membership.lease.DowningRule.class);
+    private static final Set<DowningRule> ALL_OF_DOWNING = EnumSet.noneOf(DowningRule.class);
 
     @ParameterizedTest
     @EnumSource
@@ -60,10 +58,9 @@ class ClusterLifecycleSimulationTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = dev.muster.membership.lease.DowningRule.class,
+            value = DowningRule.class,
             names = {"RECORDED_VOTERS", "STORE_BREAKS_TIES"})
-    void the_simulation_detects_a_half_that_continues_without_consulting_the_store(
-            dev.muster.membership.lease.DowningRule rule) {
+    void the_simulation_detects_a_half_that_continues_without_consulting_the_store(DowningRule rule) {
         assertThat(run(1, ClusterLifecycleRun.StoreMode.SHARED, ALL, EnumSet.of(rule)))
                 .hasValueSatisfying(broken -> assertThat(broken).contains("while it holds a lease"));
     }
@@ -91,15 +88,7 @@ class ClusterLifecycleSimulationTest {
     }
 
     private static Optional<String> run(
-            long seed,
-            ClusterLifecycleRun.StoreMode storeMode,
-            Set<FormationRule> off,
-            Set<dev.muster.membership.lease.DowningRule> offInDowning) {
-        return ClusterLifecycleRun.runAndFindViolation(
-                seed,
-                storeMode,
-                (startTime, settings, random) ->
-                        new FormationProtocol(startTime, settings, storeMode.longestLease(), random, off),
-                offInDowning);
+            long seed, ClusterLifecycleRun.StoreMode storeMode, Set<FormationRule> off, Set<DowningRule> offInDowning) {
+        return ClusterLifecycleRun.runAndFindViolation(seed, storeMode, off, offInDowning);
     }
 }

@@ -2,8 +2,7 @@ package dev.muster.simulation.formation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.formation.FormationProtocol;
-import dev.muster.membership.formation.FormationRule;
+import dev.muster.membership.rules.FormationRule;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -27,12 +26,8 @@ class PlantedBugsTest {
     }
 
     private static @Nullable String violation(long seed, FormationRule off) {
-        FormationRaceResult result = FormationSimulation.run(
-                seed,
-                0,
-                FormationSimulation.defaultMinChaosNanos(),
-                (startTime, settings, random) ->
-                        new FormationProtocol(startTime, settings, null, random, EnumSet.of(off)));
+        FormationRaceResult result =
+                FormationSimulation.run(seed, 0, FormationSimulation.defaultMinChaosNanos(), EnumSet.of(off));
         return result.violation();
     }
 }

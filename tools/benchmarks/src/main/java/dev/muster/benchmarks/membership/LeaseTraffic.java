@@ -14,6 +14,7 @@ import dev.muster.membership.lease.DowningSettings;
 import dev.muster.membership.lease.DowningStateMachine;
 import dev.muster.membership.lease.LeaseMessage;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.lang.management.ManagementFactory;
@@ -73,7 +74,7 @@ final class LeaseTraffic {
         this.members = List.copyOf(nodes);
         this.self = nodes.first();
         this.record = new ClusterRecord(1, 1, nodes, List.of());
-        this.downing = new DowningStateMachine(self, SETTINGS, 0);
+        this.downing = new DowningStateMachine(self, SETTINGS, 0, PlantedFaults.NONE);
 
         List<Voter> voters = new ArrayList<>();
         SortedMap<NodeId, Status> statuses = new TreeMap<>();

@@ -1,7 +1,7 @@
-package dev.muster.membership.formation;
+package dev.muster.membership.rules;
 
-/** The rules of {@link FormationProtocol}. A simulation can disable each one to show that it is necessary. */
-public enum FormationRule {
+/** The rules of cluster formation. */
+public enum FormationRule implements PlantedFaults.Rule {
     /** A candidate must collect votes before it forms a cluster. */
     VOTES,
     /** A node votes for only one candidate at a time. */

@@ -1,11 +1,7 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.rules;
 
-/**
- * The rules of {@link DowningStateMachine} that a simulation can disable. Disabling one plants a bug on purpose, and a
- * test then checks that the simulation detects it. The affected branches are marked with the comment "Planted bug
- * (simulation only)". A production node always has every rule enabled.
- */
-public enum DowningRule {
+/** The rules of leases and downing. */
+public enum DowningRule implements PlantedFaults.Rule {
     /**
      * A member is downed as unreachable only after the set of unreachable members has been stable for
      * {@code stable-after}.
