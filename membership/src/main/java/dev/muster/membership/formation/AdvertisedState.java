@@ -102,18 +102,6 @@ public record AdvertisedState(
         return new AdvertisedState(kind, clusterId, lease, checksAddresses, nextStoreId, isInRecord);
     }
 
-    /**
-     * Returns whether a node in this state must ignore a node in the {@code other} state: that node has another store,
-     * or it belongs to another cluster while this node's cluster is recorded.
-     */
-    public boolean isStranger(AdvertisedState other) {
-        return hasOtherStore(other) || (isRecorded && other.clusterId != 0 && other.clusterId != clusterId);
-    }
-
-    boolean hasOtherStore(AdvertisedState other) {
-        return storeId != 0 && other.storeId != 0 && storeId != other.storeId;
-    }
-
     static AdvertisedState withoutCluster(Kind kind) {
         return new AdvertisedState(kind, 0, LeaseStatus.UNKNOWN);
     }

@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
  * This class has no mutable state of its own.
  */
 final class CandidacyPolicy {
+    private final FormationView view;
     private final RecordedClusterTracker recordedCluster;
     private final FormationContext context;
 
-    CandidacyPolicy(FormationContext context, RecordedClusterTracker recordedCluster) {
+    CandidacyPolicy(FormationContext context, FormationView view, RecordedClusterTracker recordedCluster) {
         this.context = context;
+        this.view = view;
         this.recordedCluster = recordedCluster;
     }
 
@@ -25,20 +27,20 @@ final class CandidacyPolicy {
      * @param maturity the maturity of this node
      */
     @Nullable
-    String findBlockingReason(long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
+    String findBlockingReason(long nowNanos, FormationMessage.Maturity maturity) {
         if (!view.hasLookupResult()) {
             return "is waiting for the first lookup of its contact points";
         }
         if (!view.isSelfContactPoint()) {
             return "is not one of its contact points [" + FormationAttempt.formatContacts(view.contacts())
-                    + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes(view);
+                    + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes();
         }
         if (context.settings().source() instanceof ContactSource.Store && !recordedCluster.isRecordKept()) {
             return "cannot discover other nodes, because its store has no table for the cluster record; add it with: "
                     + "./muster ctl schema --apply";
         }
         String storeReason = recordedCluster.findBlockingReason(nowNanos);
-        String voteReason = findVoteBlockingReason(nowNanos, view, maturity);
+        String voteReason = findVoteBlockingReason(nowNanos, maturity);
         if (storeReason == null || voteReason == null) {
             return storeReason == null ? voteReason : storeReason;
         }
@@ -46,12 +48,11 @@ final class CandidacyPolicy {
     }
 
     /** Returns whether nothing but the cluster record keeps this node from requesting votes. */
-    boolean isReadyToFound(long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
-        return view.isSelfContactPoint() && findVoteBlockingReason(nowNanos, view, maturity) == null;
+    boolean isReadyToFound(long nowNanos, FormationMessage.Maturity maturity) {
+        return view.isSelfContactPoint() && findVoteBlockingReason(nowNanos, maturity) == null;
     }
 
-    private @Nullable String findVoteBlockingReason(
-            long nowNanos, FormationView view, FormationMessage.Maturity maturity) {
+    private @Nullable String findVoteBlockingReason(long nowNanos, FormationMessage.Maturity maturity) {
         if (context.settings().initialNodes() == 1 && view.isSelfOnlyContactPoint()) {
             return null;
         }
@@ -60,12 +61,12 @@ final class CandidacyPolicy {
             return "is waiting while " + FormationAttempt.formatAddresses(forming) + " tries to form a cluster";
         }
         if (!context.disables(FormationRule.QUORUM)) {
-            String quorumReason = findQuorumBlockingReason(view, maturity);
+            String quorumReason = findQuorumBlockingReason(maturity);
             if (quorumReason != null) {
                 return quorumReason;
             }
         }
-        NodeId lowest = lowestEligibleNode(view);
+        NodeId lowest = lowestEligibleNode();
         if (!lowest.equals(context.self()) && !recordedCluster.isOwnAttempt()) {
             return "is waiting for " + lowest.address() + ", which has the lowest address, to form a cluster";
         }
@@ -83,14 +84,14 @@ final class CandidacyPolicy {
         return recordedCluster.quorumSize(context.settings().initialNodes());
     }
 
-    private @Nullable String findQuorumBlockingReason(FormationView view, FormationMessage.Maturity maturity) {
+    private @Nullable String findQuorumBlockingReason(FormationMessage.Maturity maturity) {
         int quorumSize = quorumSize();
         if (view.liveContacts().size() < quorumSize) {
             return "sees " + view.liveContacts().size() + " of the " + quorumSize
                     + " required contact points (initial-nodes); no node was found at ["
                     + FormationAttempt.formatContacts(view.missingContacts()) + "]";
         }
-        if (areAllSeedsLiveAndUnformed(view)) {
+        if (areAllSeedsLiveAndUnformed()) {
             return null;
         }
         int matureCount = view.liveContactPeersOfKind(AdvertisedState.Kind.UNFORMED)
@@ -114,7 +115,7 @@ final class CandidacyPolicy {
      * Returns whether the contact points are a fixed list, and every one of them is live and belongs to no cluster.
      * Only then do young votes count.
      */
-    private boolean areAllSeedsLiveAndUnformed(FormationView view) {
+    private boolean areAllSeedsLiveAndUnformed() {
         int unformedCount = view.isSelfContactPoint() ? 1 : 0;
         for (AdvertisedState.Kind kind :
                 List.of(AdvertisedState.Kind.YOUNG, AdvertisedState.Kind.UNFORMED, AdvertisedState.Kind.JOINER)) {
@@ -129,7 +130,7 @@ final class CandidacyPolicy {
      * Returns whether the attempt has enough votes to form a cluster: either a quorum of mature votes, or a vote from
      * every contact point of a fixed list.
      */
-    boolean hasQuorum(FormationAttempt attempt, FormationView view, FormationMessage.Maturity maturity) {
+    boolean hasQuorum(FormationAttempt attempt, FormationMessage.Maturity maturity) {
         var votersWithSelf = attempt.voters();
         votersWithSelf.add(context.self());
         if (context.disables(FormationRule.VOTES)) {
@@ -145,9 +146,9 @@ final class CandidacyPolicy {
                         && view.areAllContactsCoveredBy(votersWithSelf));
     }
 
-    private NodeId lowestEligibleNode(FormationView view) {
+    private NodeId lowestEligibleNode() {
         List<NodeId> eligible = new ArrayList<>(view.liveContactPeersOfKind(AdvertisedState.Kind.UNFORMED));
-        if (areAllSeedsLiveAndUnformed(view)) {
+        if (areAllSeedsLiveAndUnformed()) {
             eligible.addAll(view.liveContactPeersOfKind(AdvertisedState.Kind.YOUNG));
         }
         eligible.add(context.self());
@@ -155,7 +156,7 @@ final class CandidacyPolicy {
         return eligible.get(0);
     }
 
-    private static String describeVisibleNodes(FormationView view) {
+    private String describeVisibleNodes() {
         return view.peerCount() == 0
                 ? "it sees no other node"
                 : "it sees " + view.peerCount() + " other nodes, none of which is a cluster member";

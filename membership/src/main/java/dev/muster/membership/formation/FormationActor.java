@@ -400,10 +400,10 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         AdvertisedState own = output.advertisedState();
         StrangerLog log = dependencies.status().strangerLog();
         dependencies.swim().setMetadata(own.toBytes(), peer -> {
-            Optional<AdvertisedState> stranger =
-                    AdvertisedState.parse(peer.metadata().bytes()).filter(own::isStranger);
-            stranger.ifPresent(state -> log.warnOnce(peer.node().contactPoint(), own, state));
-            return stranger.isPresent();
+            Optional<Strangers.Evidence> evidence =
+                    AdvertisedState.parse(peer.metadata().bytes()).flatMap(state -> Strangers.recognize(own, state));
+            evidence.ifPresent(found -> log.warnOnce(peer.node().contactPoint(), found));
+            return evidence.isPresent();
         });
     }
 

@@ -16,15 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class FormationCandidate {
     private static final int MAX_BACKOFF_RANK = 8;
 
-    /** The status of the current attempt. */
-    enum AttemptStatus {
-        PENDING,
-        HAS_QUORUM,
-        FAILED
-    }
-
+    private final FormationView view;
+    private final CandidacyPolicy candidacyPolicy;
     private final RandomGenerator random;
-    private final RecordedClusterTracker recordedCluster;
+
     private final FormationContext context;
     private final long attemptTimeoutNanos;
     private final long resendIntervalNanos;
@@ -36,10 +31,13 @@ final class FormationCandidate {
     private long backoffEndNanos;
     private long nextSendNanos;
 
-    FormationCandidate(FormationContext context, RandomGenerator random, RecordedClusterTracker recordedCluster) {
+    FormationCandidate(
+            FormationContext context, FormationView view, CandidacyPolicy candidacyPolicy, RandomGenerator random) {
         this.context = context;
+        this.view = view;
+        this.candidacyPolicy = candidacyPolicy;
         this.random = random;
-        this.recordedCluster = recordedCluster;
+
         this.attemptTimeoutNanos = context.settings().attemptTimeout().toNanos();
         this.resendIntervalNanos = Math.max(1, attemptTimeoutNanos / 4);
         this.backoffEndNanos = context.startNanos();
@@ -55,7 +53,7 @@ final class FormationCandidate {
      * Starts an attempt that will request a vote from every other live contact point. The start time is taken before
      * the first request is sent, so the candidate's deadlines begin before those of its voters.
      */
-    void startAttempt(long nowNanos, FormationView view) {
+    void startAttempt(long nowNanos) {
         SortedSet<NodeId> asked = new TreeSet<>(view.liveContacts());
         asked.remove(context.self());
         attemptCount++;
@@ -65,74 +63,43 @@ final class FormationCandidate {
     }
 
     /**
-     * Evaluates the replies so far and returns the status of the attempt. The attempt fails if it has timed out or can
-     * no longer reach a quorum. While it is pending, the vote request is periodically sent to nodes that have not
-     * replied.
+     * Evaluates the replies so far, and passes an attempt with a quorum on to the arbiter. The attempt fails if it has
+     * timed out or can no longer reach a quorum. Until then, the request is repeated to nodes that have not replied.
      */
-    AttemptStatus advanceAttempt(
-            long nowNanos,
-            FormationView view,
-            CandidacyPolicy candidacyPolicy,
-            FormationMessage.Maturity maturity,
-            List<FormationOutput> outputs) {
+    Arbiter.Ruling advanceAttempt(
+            long nowNanos, Arbiter arbiter, FormationMessage.Maturity maturity, List<FormationOutput> outputs) {
         FormationAttempt current = currentAttempt();
         boolean isTimedOut = nowNanos - current.startNanos() - attemptTimeoutNanos >= 0;
-        if (hasQuorum || (!isTimedOut && candidacyPolicy.hasQuorum(current, view, maturity))) {
-            hasQuorum = true;
-            return claimClusterRecord(nowNanos, current, view, outputs);
-        }
+        hasQuorum = hasQuorum || (!isTimedOut && candidacyPolicy.hasQuorum(current, maturity));
         boolean isQuorumImpossible =
                 current.isQuorumImpossible(candidacyPolicy.quorumSize() - 1) && !context.disables(FormationRule.QUORUM);
-        if (isTimedOut || isQuorumImpossible) {
-            return failAttempt(nowNanos, current.describeFailure(), view, outputs);
-        }
-        if (nowNanos - nextSendNanos >= 0) {
+        Arbiter.Ruling ruling = Arbiter.Ruling.PENDING;
+        if (hasQuorum) {
+            ruling = arbiter.ruleOnAttempt(nowNanos, current, outputs);
+        } else if (isTimedOut || isQuorumImpossible) {
+            ruling = Arbiter.Ruling.rejected(current.describeFailure());
+        } else if (nowNanos - nextSendNanos >= 0) {
             nextSendNanos = nowNanos + resendIntervalNanos;
             FormationMessage request = new FormationMessage.VoteRequest(
                     current.id(), current.ordinal(), context.settings().initialNodes());
             current.pendingNodes().forEach(node -> outputs.add(new FormationOutput.Send(node, request)));
         }
-        return AttemptStatus.PENDING;
-    }
-
-    /**
-     * Completes an attempt that has reached a quorum. If a store keeps a cluster record, the new cluster must first be
-     * written to that record.
-     *
-     * <p>A write that got no reply may still have been applied. The attempt therefore succeeds when the record contains
-     * its unique id, however the write ended, provided that the initial nodes still have time to join.
-     */
-    private AttemptStatus claimClusterRecord(
-            long nowNanos, FormationAttempt current, FormationView view, List<FormationOutput> outputs) {
-        if (recordedCluster.isRecordKept() && !recordedCluster.isRecordedCluster(current.id())) {
-            if (nowNanos - current.startNanos() - 2 * attemptTimeoutNanos >= 0) {
-                return failAttempt(
-                        nowNanos,
-                        "timed out writing the new cluster to the cluster record in the store",
-                        view,
-                        outputs);
-            }
-            if (recordedCluster.isHeldByOtherCluster(nowNanos)) {
-                return failAttempt(
-                        nowNanos, "the cluster record in the store now belongs to another cluster", view, outputs);
-            }
-            recordedCluster.replaceRecord(nowNanos, current.id(), context.self(), outputs);
-            recordedCluster.readRecordIfDue(nowNanos, outputs);
-            return AttemptStatus.PENDING;
+        if (ruling.isAccepted()) {
+            hasQuorum = false;
+            resetResendTimer(nowNanos);
+        } else if (ruling.rejection() != null) {
+            failAttempt(nowNanos, ruling.rejection(), outputs);
         }
-        hasQuorum = false;
-        nextSendNanos = nowNanos;
-        return AttemptStatus.HAS_QUORUM;
+        return ruling;
     }
 
-    private AttemptStatus failAttempt(long nowNanos, String reason, FormationView view, List<FormationOutput> outputs) {
+    private void failAttempt(long nowNanos, String reason, List<FormationOutput> outputs) {
         lastFailure = reason;
         releaseVotes(outputs);
         int rank = Math.min(
                 MAX_BACKOFF_RANK,
                 view.contacts().headSet(context.self().contactPoint()).size());
         backoffEndNanos = nowNanos + attemptTimeoutNanos / 2 * (1 + rank) + random.nextLong(attemptTimeoutNanos);
-        return AttemptStatus.FAILED;
     }
 
     /**
@@ -174,8 +141,10 @@ final class FormationCandidate {
      * Periodically sends the founder's confirmation to the invited nodes for as long as one of them may still need it,
      * which is the lifetime of a vote. Then it discards the attempt.
      */
-    void resendConfirmation(long nowNanos, long clusterId, long confirmWithinNanos, List<FormationOutput> outputs) {
-        if (attempt != null && nowNanos - attempt.startNanos() - 2 * confirmWithinNanos < 0) {
+    void resendConfirmation(long nowNanos, long clusterId, List<FormationOutput> outputs) {
+        if (attempt != null
+                && nowNanos - attempt.startNanos()
+                        < 2 * context.settings().confirmWithin().toNanos()) {
             sendToVotersIfDue(nowNanos, new FormationMessage.Confirm(clusterId), outputs);
         } else {
             discardAttempt();

@@ -3,9 +3,9 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.Arbiter.Ruling;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.FormationRule;
-import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,71 +21,58 @@ import java.util.random.RandomGenerator;
  * safe: {@link FormationActor} owns it, supplies the time and the inputs, and executes the returned outputs.
  *
  * <p>A node that sees a member of a confirmed cluster joins that cluster. Otherwise, once enough contact points are
- * live, the one with the lowest address becomes a candidate and requests votes from the others. With a quorum it
- * becomes the founder: it forms a cluster and invites its voters. That cluster is on probation. It is confirmed if it
- * reaches the required number of members within {@code confirmWithin}, and dissolved otherwise. A
- * cluster that is in the store's record is never dissolved, because the record rules out a second one.
+ * live, the one with the lowest address becomes a candidate and requests votes from the others. With a quorum, and
+ * the consent of the {@link Arbiter}, it forms a cluster as its founder and invites its voters. The arbiter then rules
+ * whether that cluster is confirmed or dissolved. It is the store's record if there is one, and otherwise the votes.
  *
  * <pre>{@code
- *            enough contact points, lowest           quorum of votes           enough members in time
+ *            enough contact points, lowest           quorum, accepted          accepted
  *   SEEKING -------------------------------> ATTEMPTING -----------------> FOUNDING -----------------> MEMBER
- *    |  ^ <---- no quorum: release, back off -----'                            '---- not in time ----> OUT
+ *    |  ^ <---- no quorum: release, back off -----'                            '---- rejected -------> OUT
  *    |  |
  *    |  '---- invitation expired, not joined ---- INVITED --- confirmed, joined ---------------------> MEMBER
- *    |--- voted, and invited by the founder ----^  '------- joined, but not confirmed in time -----> OUT
+ *    |--- voted, and invited by the founder ----^  '------- joined, but overdue and rejected ------> OUT
  *    '--- a member of a confirmed cluster is seen --> JOINING --- joined ----------------------------> MEMBER
  * }</pre>
  *
- * <p>Two clusters cannot form because a founder needs the votes of a majority, a node votes for one candidate at a
- * time, and an unconfirmed cluster is dissolved before any of its votes expires. The full argument is in
- * docs/internals/formation.md.
+ * <p>docs/internals/formation.md explains why two clusters cannot form.
  */
 @Pure
 public final class FormationProtocol {
     private static final long IDLE_TICK_NANOS = 3_600_000_000_000L;
 
-    private final FormationSettings settings;
-    private final NodeId self;
-    private final PlantedFaults faults;
+    private final FormationContext context;
     private final CandidacyPolicy candidacyPolicy;
     private final FormationView view;
     private final FormationCandidate candidate;
     private final FormationVoter voter;
     private final FormationStateReporter stateReporter;
-    private final OlderClusterDetector olderClusterDetector = new OlderClusterDetector();
-    private final StrangerFilter strangers = new StrangerFilter();
+    private final Strangers strangers = new Strangers();
     private final RecordedClusterTracker recordedCluster;
     private final AdmissionCheck admissionCheck;
-    private final long confirmWithinNanos;
-    private final long matureAtNanos;
+    private final RecordArbiter recordArbiter;
+    private final VoteArbiter voteArbiter;
 
     private FormationStage stage = FormationStage.SEEKING;
     private SortedSet<NodeId> members = Collections.emptySortedSet();
     private TargetCluster target = TargetCluster.NONE;
     private long nextTickNanos;
-    private final long storeId;
+
     private boolean isLeaving;
-    private boolean isClusterRecorded;
 
     /** Creates the state machine of a node that has just started. It draws attempt ids and backoff from {@code random}. */
     public FormationProtocol(FormationContext context, RandomGenerator random) {
-        long nowNanos = context.startNanos();
-        this.self = context.self();
-        this.settings = context.settings();
-        this.faults = context.faults();
-        this.storeId = context.storeId();
+        this.context = context;
+        this.view = new FormationView(context.self(), context.startNanos());
         this.recordedCluster = new RecordedClusterTracker(context);
-        this.candidacyPolicy = new CandidacyPolicy(context, recordedCluster);
-        this.view = new FormationView(self, nowNanos);
-        this.candidate = new FormationCandidate(context, random, recordedCluster);
-        this.voter = new FormationVoter(context);
+        this.recordArbiter = new RecordArbiter(context, view, recordedCluster);
+        this.voteArbiter = new VoteArbiter(context, view, recordedCluster.isRecordNeeded());
+        this.candidacyPolicy = new CandidacyPolicy(context, view, recordedCluster);
+        this.candidate = new FormationCandidate(context, view, candidacyPolicy, random);
+        this.voter = new FormationVoter(context, view);
         this.admissionCheck = new AdmissionCheck(context, view);
         this.stateReporter = new FormationStateReporter(candidacyPolicy, view, candidate, voter, admissionCheck);
-        this.confirmWithinNanos = settings.confirmWithin().toNanos();
-        boolean isNeverYoung = settings.initialNodes() == 1 || faults.disables(FormationRule.YOUNG_RUNS);
-        this.matureAtNanos =
-                isNeverYoung ? nowNanos : nowNanos + settings.youngPeriod().toNanos();
-        this.nextTickNanos = nowNanos;
+        this.nextTickNanos = context.startNanos();
     }
 
     /**
@@ -122,33 +109,12 @@ public final class FormationProtocol {
         return advance(nowNanos, new ArrayList<>());
     }
 
-    /** A node that has a cluster does not read the record again, so only one without a cluster compares it. */
     private void updateView(long nowNanos) {
-        AdvertisedState own = advertisedState();
-        view.updatePeers(
-                nowNanos,
-                strangers.ownPeers(own, members, id -> own.clusterId() != 0 || recordedCluster.mayBeRecorded(id)));
+        view.updatePeers(nowNanos, strangers.ownPeers(advertisedState(), members, recordedCluster::mayBeRecorded));
     }
 
     private boolean ignoresStrangers() {
-        return !faults.disables(FormationRule.IGNORE_STRANGERS);
-    }
-
-    /** Returns whether this node's own store has its target cluster in the record. */
-    private boolean isTargetInOwnRecord() {
-        return storeId != 0
-                && recordedCluster.isRecordKept()
-                && (isClusterRecorded || recordedCluster.isRecordedCluster(target.clusterId()));
-    }
-
-    private boolean isTargetRecorded() {
-        return isTargetInOwnRecord()
-                || view.findRecordedPeer(id -> id == target.clusterId()).isPresent();
-    }
-
-    /** Returns whether the target cluster needs no probation, because the record rules out a second cluster. */
-    private boolean isTargetSafe() {
-        return isTargetRecorded() && !faults.disables(FormationRule.PATIENT_FOUNDING);
+        return !context.disables(FormationRule.IGNORE_STRANGERS);
     }
 
     /** Replaces the member list of this node's cluster. The list must be empty until this node is a member itself. */
@@ -184,7 +150,7 @@ public final class FormationProtocol {
 
     /** Notes that this node's cluster has a record, which a member without a store learns only from its peers. */
     public void onClusterRecorded() {
-        isClusterRecorded = true;
+        recordArbiter.onClusterRecorded();
     }
 
     /** Handles the proof that a {@link FormationOutput.CheckPredecessor} has found. */
@@ -222,7 +188,7 @@ public final class FormationProtocol {
     /** Handles a message from another node. Messages may arrive late or more than once. */
     public List<FormationOutput> receive(long nowNanos, NodeId from, FormationMessage message) {
         List<FormationOutput> outputs = new ArrayList<>();
-        if (from.equals(self)) {
+        if (from.equals(context.self())) {
             return outputs;
         }
         voter.expireVoteIfDue(nowNanos, stage);
@@ -267,7 +233,7 @@ public final class FormationProtocol {
 
     private void onVoteRequest(
             long nowNanos, NodeId from, FormationMessage.VoteRequest request, List<FormationOutput> outputs) {
-        FormationMessage reply = voter.onVoteRequest(nowNanos, from, request, stage, view, maturity(nowNanos));
+        FormationMessage reply = voter.onVoteRequest(nowNanos, from, request, stage, maturity(nowNanos));
         if (reply != null) {
             outputs.add(new FormationOutput.Send(from, reply));
         }
@@ -275,7 +241,7 @@ public final class FormationProtocol {
 
     private void onAddressQuery(NodeId from, FormationMessage.AddressQuery query, List<FormationOutput> outputs) {
         if (stage == FormationStage.MEMBER && query.attemptId() == target.clusterId() && !members.isEmpty()) {
-            boolean hasStore = recordedCluster.isRecordKept() || isClusterRecorded;
+            boolean hasStore = recordArbiter.isAvailable();
             outputs.add(new FormationOutput.Send(from, admissionCheck.reply(query, from, members, hasStore)));
         }
     }
@@ -306,15 +272,15 @@ public final class FormationProtocol {
         voter.expireVoteIfDue(nowNanos, stage);
         switch (stage) {
             case SEEKING, ATTEMPTING, JOINING -> joinOrFormCluster(nowNanos, outputs);
-            case FOUNDING -> checkProbationAsFounder(nowNanos, outputs);
-            case INVITED -> checkProbationAsInvitee(nowNanos, outputs);
-            case MEMBER -> checkForOlderCluster(nowNanos, outputs);
+            case FOUNDING -> advanceFounder(nowNanos, outputs);
+            case INVITED -> advanceInvitee(nowNanos, outputs);
+            case MEMBER -> advanceMember(nowNanos, outputs);
             case OUT -> {}
         }
         if (stage == FormationStage.FOUNDING) {
             candidate.sendToVotersIfDue(nowNanos, new FormationMessage.Invite(target.clusterId()), outputs);
         } else if (stage == FormationStage.MEMBER) {
-            candidate.resendConfirmation(nowNanos, target.clusterId(), confirmWithinNanos, outputs);
+            candidate.resendConfirmation(nowNanos, target.clusterId(), outputs);
         }
         reportState(nowNanos, outputs);
         nextTickNanos = computeNextTickNanos(nowNanos);
@@ -323,21 +289,20 @@ public final class FormationProtocol {
 
     /** A member without a store advertises that of its cluster, so that strangers do not join through it. */
     private void reportState(long nowNanos, List<FormationOutput> outputs) {
-        boolean hasCluster =
-                stage == FormationStage.FOUNDING || stage == FormationStage.INVITED || stage == FormationStage.MEMBER;
-        long advertisedStoreId = storeId != 0 || !hasCluster
-                ? storeId
+        long storeId = context.storeId() != 0 || !stage.hasCluster()
+                ? context.storeId()
                 : view.findRecordedPeer(id -> id == target.clusterId())
                         .map(AdvertisedState::storeId)
                         .orElse(0L);
+        boolean isRecorded = stage.hasCluster() && recordArbiter.isInOwnRecord(target.clusterId());
         AdvertisedState before = advertisedState();
         stateReporter.reportChanges(
                 nowNanos,
                 stage,
                 maturity(nowNanos),
                 target,
-                ignoresStrangers() ? advertisedStoreId : 0,
-                ignoresStrangers() && hasCluster && isTargetInOwnRecord(),
+                ignoresStrangers() ? storeId : 0,
+                ignoresStrangers() && isRecorded,
                 outputs);
         if (!advertisedState().equals(before)) {
             updateView(nowNanos);
@@ -345,42 +310,48 @@ public final class FormationProtocol {
     }
 
     private void joinOrFormCluster(long nowNanos, List<FormationOutput> outputs) {
-        if (!members.isEmpty()) {
-            abandonAttempt(outputs);
-            onBecameMember(outputs);
-            return;
-        }
         long clusterId = view.clusterToJoin();
-        if (clusterId != 0) {
+        if (!members.isEmpty()) {
+            // The cluster may have admitted this node through a join request that the node has since abandoned.
             abandonAttempt(outputs);
-            stage = FormationStage.JOINING;
-            recordedCluster.readRecordIfDue(nowNanos, outputs); // The cluster may be replaced meanwhile.
-            if (!admissionCheck.checkOrAsk(nowNanos, clusterId, outputs)) {
-                return;
-            }
-            if (target.clusterId() != clusterId
-                    || !target.isConfirmed()
-                    || target.joinNodes().stream().noneMatch(view::isConfirmedMember)) {
-                requestJoin(new TargetCluster(clusterId, view.joinNodesOf(clusterId), true), outputs);
-            }
-            return;
+            confirmOrDissolve(
+                    target.isConfirmed() ? Ruling.ACCEPTED : arbiterOfTarget().ruleOnLateMember(), outputs);
+        } else if (clusterId != 0) {
+            abandonAttempt(outputs);
+            joinCluster(nowNanos, clusterId, outputs);
+        } else {
+            formCluster(nowNanos, outputs);
         }
+    }
+
+    private void joinCluster(long nowNanos, long clusterId, List<FormationOutput> outputs) {
+        stage = FormationStage.JOINING;
+        recordedCluster.readRecordIfDue(nowNanos, outputs); // The cluster may be replaced meanwhile.
+        boolean isRequested = target.clusterId() == clusterId
+                && target.isConfirmed()
+                && target.joinNodes().stream().anyMatch(view::isConfirmedMember);
+        if (admissionCheck.checkOrAsk(nowNanos, clusterId, outputs) && !isRequested) {
+            requestJoin(new TargetCluster(clusterId, view.joinNodesOf(clusterId), true), outputs);
+        }
+    }
+
+    private void formCluster(long nowNanos, List<FormationOutput> outputs) {
         if (stage == FormationStage.JOINING) {
             stage = FormationStage.SEEKING;
         }
-        recordedCluster.updateGoneVoters(nowNanos, view, strangers, settings.source());
+        recordedCluster.updateGoneVoters(
+                nowNanos, view, strangers, context.settings().source());
         if (recordedCluster.isHeldByOtherCluster(nowNanos)
                 && !voter.hasVoted()
-                && candidacyPolicy.isReadyToFound(nowNanos, view, maturity(nowNanos))) {
+                && candidacyPolicy.isReadyToFound(nowNanos, maturity(nowNanos))) {
             recordedCluster.challengeIfDue(nowNanos, outputs);
         }
         recordedCluster.readRecordIfDue(nowNanos, outputs);
-        boolean isUnbound = !voter.hasVoted() || faults.disables(FormationRule.ONE_VOTE);
         if (stage == FormationStage.SEEKING
-                && isUnbound
+                && !isBoundByVote()
                 && candidate.isBackoffOver(nowNanos)
-                && candidacyPolicy.findBlockingReason(nowNanos, view, maturity(nowNanos)) == null) {
-            candidate.startAttempt(nowNanos, view);
+                && candidacyPolicy.findBlockingReason(nowNanos, maturity(nowNanos)) == null) {
+            candidate.startAttempt(nowNanos);
             stage = FormationStage.ATTEMPTING;
         }
         if (stage == FormationStage.ATTEMPTING) {
@@ -388,16 +359,23 @@ public final class FormationProtocol {
         }
     }
 
+    private boolean isBoundByVote() {
+        return voter.hasVoted() && !context.disables(FormationRule.ONE_VOTE);
+    }
+
     private void advanceAttempt(long nowNanos, List<FormationOutput> outputs) {
-        switch (candidate.advanceAttempt(nowNanos, view, candidacyPolicy, maturity(nowNanos), outputs)) {
-            case PENDING -> {}
-            case FAILED -> stage = FormationStage.SEEKING;
-            case HAS_QUORUM -> {
-                target = new TargetCluster(candidate.currentAttempt().id(), List.of(), settings.initialNodes() == 1);
-                stage = target.isConfirmed() ? FormationStage.MEMBER : FormationStage.FOUNDING;
-                voter.clearVote();
-                outputs.add(new FormationOutput.Form(target.clusterId()));
-            }
+        Arbiter arbiter = recordedCluster.isRecordKept() ? recordArbiter : voteArbiter;
+        Ruling ruling = candidate.advanceAttempt(nowNanos, arbiter, maturity(nowNanos), outputs);
+        if (ruling.isAccepted()) {
+            target = new TargetCluster(
+                    candidate.currentAttempt().id(),
+                    List.of(),
+                    context.settings().initialNodes() == 1);
+            stage = target.isConfirmed() ? FormationStage.MEMBER : FormationStage.FOUNDING;
+            voter.clearVote();
+            outputs.add(new FormationOutput.Form(target.clusterId()));
+        } else if (ruling.rejection() != null) {
+            stage = FormationStage.SEEKING;
         }
     }
 
@@ -408,88 +386,62 @@ public final class FormationProtocol {
         }
     }
 
-    /**
-     * Handles a cluster accepting this node, possibly through a join request that the node has since abandoned. The
-     * node stays only if the cluster it tried to join is confirmed or recorded.
-     */
-    private void onBecameMember(List<FormationOutput> outputs) {
-        if (target.isConfirmed() || isTargetSafe()) {
-            markTargetConfirmed();
-        } else {
-            dissolve("became a member after its invitation had expired and must be restarted", outputs);
+    /** Returns the record once it is known to hold the target cluster, which an invited node learns from its peers. */
+    private Arbiter arbiterOfTarget() {
+        FormationRule rule =
+                stage == FormationStage.MEMBER ? FormationRule.IGNORE_STRANGERS : FormationRule.PATIENT_FOUNDING;
+        if (!recordArbiter.isRecorded(target.clusterId()) || context.disables(rule)) {
+            return voteArbiter;
+        }
+        voteArbiter.forgetOlderCluster();
+        return recordArbiter;
+    }
+
+    private void advanceFounder(long nowNanos, List<FormationOutput> outputs) {
+        boolean isOverdue = nowNanos - founderDeadlineNanos() >= 0;
+        Ruling ruling = arbiterOfTarget().ruleOnFounder(isOverdue, members.size(), candidacyPolicy.quorumSize());
+        if (ruling.isAccepted()) {
+            target = target.asConfirmed();
+            stage = FormationStage.MEMBER;
+            candidate.resetResendTimer(nowNanos);
+        } else if (ruling.rejection() != null) {
+            dissolve(ruling.rejection(), outputs);
         }
     }
 
-    private void checkProbationAsFounder(long nowNanos, List<FormationOutput> outputs) {
-        boolean isProbationOver = nowNanos - candidate.currentAttempt().startNanos() - confirmWithinNanos >= 0;
-        boolean hasEnoughMembers = members.size() >= candidacyPolicy.quorumSize();
-        if (isTargetSafe()) {
-            // Only a confirmed cluster admits other nodes than the voters, which may have died.
-            if (hasEnoughMembers || isProbationOver) {
-                confirmAsFounder(nowNanos);
-            }
-        } else if (isProbationOver && !faults.disables(FormationRule.PROBATION)) {
-            dissolve(
-                    "dissolved the cluster it had formed, which reached only " + members.size() + " of "
-                            + candidacyPolicy.quorumSize() + " required members (initial-nodes) within "
-                            + settings.confirmWithin().toMillis() + " ms",
-                    outputs);
-        } else if (view.clusterToJoin() != 0) {
-            dissolve("dissolved the cluster it was forming because another cluster already exists", outputs);
-        } else if (hasEnoughMembers) {
-            confirmAsFounder(nowNanos);
-        }
+    private long founderDeadlineNanos() {
+        return candidate.currentAttempt().startNanos()
+                + context.settings().confirmWithin().toNanos();
     }
 
-    private void confirmAsFounder(long nowNanos) {
-        target = target.asConfirmed();
-        stage = FormationStage.MEMBER;
-        candidate.resetResendTimer(nowNanos);
-    }
-
-    private void checkProbationAsInvitee(long nowNanos, List<FormationOutput> outputs) {
+    private void advanceInvitee(long nowNanos, List<FormationOutput> outputs) {
         if (view.hasVisibleMemberOf(target.clusterId())) {
             markTargetConfirmed();
-        } else if (nowNanos - voter.invitationDeadlineNanos() >= 0 && !faults.disables(FormationRule.PROBATION)) {
-            if (isTargetSafe()) {
-                markTargetConfirmed();
-            } else if (!members.isEmpty()) {
-                String founder = voter.currentVote().candidate().address();
-                dissolve("left the cluster formed by " + founder + ", as it was not confirmed in time", outputs);
-            } else {
+        } else if (nowNanos - voter.invitationDeadlineNanos() >= 0) {
+            Ruling ruling =
+                    arbiterOfTarget().ruleOnOverdueInvitee(voter.currentVote().candidate());
+            if (ruling.rejection() != null && members.isEmpty()) {
                 stage = FormationStage.SEEKING;
+            } else {
+                confirmOrDissolve(ruling, outputs);
             }
         }
     }
 
-    /**
-     * Shuts this member down once an older cluster has been visible for {@code stableFor}. A node with
-     * {@code initialNodes} of 1 stays, because it would only form its own cluster again after a restart.
-     */
-    private void checkForOlderCluster(long nowNanos, List<FormationOutput> outputs) {
+    private void advanceMember(long nowNanos, List<FormationOutput> outputs) {
         target = new TargetCluster(view.resolveClusterId(members, target.clusterId()), target.joinNodes(), true);
-        olderClusterDetector.update(
-                nowNanos,
-                target.clusterId(),
-                ignoresStrangers() && isTargetRecorded(),
-                recordedCluster.isRecordNeeded(),
-                view,
-                members);
-        boolean mayDissolve = settings.initialNodes() > 1 && !isLeaving && !faults.disables(FormationRule.YOUNGER_ENDS);
-        if (mayDissolve
-                && olderClusterDetector.isOlderClusterVisible()
-                && nowNanos - olderClusterDeadlineNanos() >= 0) {
-            dissolve(
-                    "is shutting down because its cluster " + Long.toHexString(target.clusterId())
-                            + " found the older cluster " + Long.toHexString(olderClusterDetector.clusterId()) + " at "
-                            + FormationAttempt.formatAddresses(view.joinNodesOf(olderClusterDetector.clusterId()))
-                            + "; restart the node to join the older cluster",
-                    outputs);
+        Ruling ruling = arbiterOfTarget().ruleOnMember(nowNanos, target.clusterId(), members);
+        if (ruling.rejection() != null && !isLeaving) {
+            dissolve(ruling.rejection(), outputs);
         }
     }
 
-    private long olderClusterDeadlineNanos() {
-        return olderClusterDetector.visibleSinceNanos() + settings.stableFor().toNanos();
+    private void confirmOrDissolve(Ruling ruling, List<FormationOutput> outputs) {
+        if (ruling.isAccepted()) {
+            markTargetConfirmed();
+        } else if (ruling.rejection() != null) {
+            dissolve(ruling.rejection(), outputs);
+        }
     }
 
     private void requestJoin(TargetCluster newTarget, List<FormationOutput> outputs) {
@@ -503,7 +455,7 @@ public final class FormationProtocol {
     }
 
     private void enterOutStage(String reason) {
-        stage = faults.disables(FormationRule.ONCE_A_MEMBER) ? FormationStage.SEEKING : FormationStage.OUT;
+        stage = context.disables(FormationRule.ONCE_A_MEMBER) ? FormationStage.SEEKING : FormationStage.OUT;
         stateReporter.setOutReason(reason);
         members = Collections.emptySortedSet();
         candidate.discardAttempt();
@@ -512,28 +464,22 @@ public final class FormationProtocol {
         }
     }
 
+    /** A node that has read the record is never young, because the record does not depend on earlier votes. */
     private FormationMessage.Maturity maturity(long nowNanos) {
-        return nowNanos - matureAtNanos >= 0 || recordedCluster.hasRecord()
-                ? FormationMessage.Maturity.MATURE
-                : FormationMessage.Maturity.YOUNG;
+        return !recordedCluster.hasRecord() && voteArbiter.isYoung(nowNanos)
+                ? FormationMessage.Maturity.YOUNG
+                : FormationMessage.Maturity.MATURE;
     }
 
     private long computeNextTickNanos(long nowNanos) {
         boolean isIdle = stage == FormationStage.OUT || (stage == FormationStage.MEMBER && !candidate.hasAttempt());
         long nextNanos = nowNanos + (isIdle ? IDLE_TICK_NANOS : candidate.resendIntervalNanos());
-        if (stage == FormationStage.MEMBER && olderClusterDetector.isOlderClusterVisible()) {
-            return earlierOfTickAndDeadline(nowNanos, nextNanos, olderClusterDeadlineNanos());
-        }
-        if (stage == FormationStage.FOUNDING) {
-            return earlierOfTickAndDeadline(
-                    nowNanos, nextNanos, candidate.currentAttempt().startNanos() + confirmWithinNanos);
-        }
-        return stage == FormationStage.INVITED
-                ? earlierOfTickAndDeadline(nowNanos, nextNanos, voter.invitationDeadlineNanos())
-                : nextNanos;
-    }
-
-    private static long earlierOfTickAndDeadline(long nowNanos, long nextNanos, long deadlineNanos) {
+        long deadlineNanos = switch (stage) {
+            case FOUNDING -> founderDeadlineNanos();
+            case INVITED -> voter.invitationDeadlineNanos();
+            case MEMBER -> voteArbiter.yieldAtNanosOr(nextNanos);
+            case SEEKING, ATTEMPTING, JOINING, OUT -> nextNanos;
+        };
         return deadlineNanos - nowNanos > 0 && deadlineNanos - nextNanos < 0 ? deadlineNanos : nextNanos;
     }
 }

@@ -15,5 +15,10 @@ enum FormationStage {
     /** The node is a member of a confirmed cluster. */
     MEMBER,
     /** The node has left or abandoned its cluster. This stage is final. */
-    OUT
+    OUT;
+
+    /** Returns whether a node in this stage advertises a cluster. */
+    boolean hasCluster() {
+        return this == FOUNDING || this == INVITED || this == MEMBER;
+    }
 }

@@ -131,7 +131,7 @@ final class FormationStateReporter {
         if (voter.hasVoted()) {
             return "has voted for " + voter.currentVote().candidate().address() + ", which is trying to form a cluster";
         }
-        String blockingReason = candidacyPolicy.findBlockingReason(nowNanos, view, maturity);
+        String blockingReason = candidacyPolicy.findBlockingReason(nowNanos, maturity);
         return blockingReason != null
                 ? blockingReason
                 : "will retry forming a cluster shortly; the last attempt failed: " + candidate.lastFailure();

@@ -1,6 +1,8 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.FormationMessage.Rejection;
+import dev.muster.membership.formation.FormationMessage.RejectionReason;
 import dev.muster.membership.rules.FormationRule;
 import org.jspecify.annotations.Nullable;
 
@@ -10,10 +12,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class FormationVoter {
     private final FormationContext context;
+    private final FormationView view;
     private @Nullable GrantedVote vote;
 
-    FormationVoter(FormationContext context) {
+    FormationVoter(FormationContext context, FormationView view) {
         this.context = context;
+        this.view = view;
     }
 
     /**
@@ -26,13 +30,12 @@ final class FormationVoter {
             NodeId from,
             FormationMessage.VoteRequest request,
             FormationStage stage,
-            FormationView view,
             FormationMessage.Maturity maturity) {
         GrantedVote currentVote = vote;
         boolean isRepeated =
                 currentVote != null && currentVote.isFor(from, request.attemptId()) && stage != FormationStage.OUT;
         if (!isRepeated) {
-            FormationMessage.Rejection rejection = findRejection(from, request, stage, view);
+            Rejection rejection = findRejection(from, request, stage);
             if (rejection != null) {
                 return rejection;
             }
@@ -46,40 +49,32 @@ final class FormationVoter {
         return new FormationMessage.Vote(request.attemptId(), maturity);
     }
 
-    private FormationMessage.@Nullable Rejection findRejection(
-            NodeId from, FormationMessage.VoteRequest request, FormationStage stage, FormationView view) {
+    private @Nullable Rejection findRejection(NodeId from, FormationMessage.VoteRequest request, FormationStage stage) {
+        long attemptId = request.attemptId();
         GrantedVote currentVote = vote;
         if (stage == FormationStage.OUT && !context.disables(FormationRule.ONCE_A_MEMBER)) {
-            return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.FORMER_MEMBER, context.self());
+            return new Rejection(attemptId, RejectionReason.FORMER_MEMBER, context.self());
         }
         if (stage == FormationStage.INVITED && currentVote != null) {
-            return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, currentVote.candidate());
+            return new Rejection(attemptId, RejectionReason.ALREADY_VOTED, currentVote.candidate());
         }
         boolean hasCluster =
                 stage == FormationStage.FOUNDING || stage == FormationStage.JOINING || stage == FormationStage.MEMBER;
         if (hasCluster || view.clusterToJoin() != 0) {
-            return new FormationMessage.Rejection(
-                    request.attemptId(),
-                    FormationMessage.RejectionReason.CLUSTER_EXISTS,
-                    view.anyMemberOrElse(context.self()));
+            return new Rejection(attemptId, RejectionReason.CLUSTER_EXISTS, view.anyMemberOrElse(context.self()));
         }
         if (request.initialNodes() != context.settings().initialNodes()) {
-            return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.INITIAL_NODES_MISMATCH, context.self());
+            return new Rejection(attemptId, RejectionReason.INITIAL_NODES_MISMATCH, context.self());
         }
         if (context.disables(FormationRule.ONE_VOTE)) {
             return null;
         }
         if (stage == FormationStage.ATTEMPTING) {
-            return new FormationMessage.Rejection(
-                    request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, context.self());
+            return new Rejection(attemptId, RejectionReason.ALREADY_VOTED, context.self());
         }
         return currentVote == null || currentVote.candidate().equals(from)
                 ? null
-                : new FormationMessage.Rejection(
-                        request.attemptId(), FormationMessage.RejectionReason.ALREADY_VOTED, currentVote.candidate());
+                : new Rejection(attemptId, RejectionReason.ALREADY_VOTED, currentVote.candidate());
     }
 
     /** Clears the vote that the candidate has released. A node that has already accepted an invitation stays bound. */

@@ -177,7 +177,7 @@ final class RecordedClusterTracker {
     }
 
     /** Recomputes which recorded voters are gone, and whether an unanswered challenge would be conclusive. */
-    void updateGoneVoters(long nowNanos, FormationView view, StrangerFilter strangers, ContactSource source) {
+    void updateGoneVoters(long nowNanos, FormationView view, Strangers strangers, ContactSource source) {
         usesStoreDiscovery = source instanceof ContactSource.Store;
         ClusterRecord record = lastRecord;
         if (record == null) {

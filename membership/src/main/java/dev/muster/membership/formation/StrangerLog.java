@@ -25,14 +25,12 @@ public final class StrangerLog {
         }
     }
 
-    /** Warns about a node in the {@code stranger} state, unless that has been done for any node of its cluster. */
-    synchronized void warnOnce(ContactPoint address, AdvertisedState own, AdvertisedState stranger) {
-        boolean hasOtherStore = own.hasOtherStore(stranger);
-        if (clusters.size() < MAX_ENTRIES && clusters.add(hasOtherStore ? stranger.storeId() : stranger.clusterId())) {
+    /** Warns about a stranger, unless that has been done for any node of its cluster. */
+    synchronized void warnOnce(ContactPoint address, Strangers.Evidence evidence) {
+        if (clusters.size() < MAX_ENTRIES && clusters.add(evidence.foreignId())) {
             warnOnce(
                     address,
-                    "it has the same cluster name, but "
-                            + (hasOtherStore ? "another store" : "is not in the cluster record of this node's store")
+                    "it has the same cluster name, but " + evidence.description()
                             + ". If it should be a member, connect it to the same store.");
         } else if (addresses.size() < MAX_ENTRIES) {
             addresses.add(address);

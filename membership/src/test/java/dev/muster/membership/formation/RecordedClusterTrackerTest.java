@@ -29,7 +29,7 @@ class RecordedClusterTrackerTest {
 
     private final RecordedClusterTracker tracker = new RecordedClusterTracker(CONTEXT);
     private final FormationView view = new FormationView(A, 0);
-    private final StrangerFilter strangers = new StrangerFilter();
+    private final Strangers strangers = new Strangers();
     private ClusterRecord stored = ClusterRecord.NONE;
     private VoterEvidence evidence = NO_EVIDENCE;
     private ContactSource source = new ContactSource.Listed(new TreeSet<>(List.of(A.contactPoint())));

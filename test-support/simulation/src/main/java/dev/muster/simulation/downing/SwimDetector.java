@@ -3,6 +3,7 @@ package dev.muster.simulation.downing;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.AdvertisedState;
+import dev.muster.membership.formation.Strangers;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.PacketCodec;
@@ -102,7 +103,7 @@ final class SwimDetector implements SimulatedFailureDetector, SwimOutput.Handler
 
     static boolean isStranger(AdvertisedState own, MemberState peer) {
         return AdvertisedState.parse(peer.metadata().bytes())
-                .filter(own::isStranger)
+                .flatMap(state -> Strangers.recognize(own, state))
                 .isPresent();
     }
 

@@ -1,0 +1,107 @@
+package dev.muster.membership.formation;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterIds;
+import dev.muster.membership.rules.FormationRule;
+import java.util.List;
+import java.util.SortedSet;
+
+/**
+ * Lets a cluster stand on its votes alone. Votes expire and are lost in a restart, which takes three further rules:
+ *
+ * <ul>
+ *   <li>A new cluster is on <i>probation</i>. Unless it has a quorum of members within {@code confirmWithin}, it is
+ *       dissolved before any of its votes expires.
+ *   <li>A node is <i>young</i> while a vote of an earlier node at its address may still matter.
+ *   <li>If two clusters have formed all the same, the younger one yields when it sees the other.
+ * </ul>
+ */
+final class VoteArbiter implements Arbiter {
+    private final FormationContext context;
+    private final FormationView view;
+    private final boolean usesRecord;
+    private long olderClusterId;
+    private long yieldAtNanos;
+
+    VoteArbiter(FormationContext context, FormationView view, boolean usesRecord) {
+        this.context = context;
+        this.view = view;
+        this.usesRecord = usesRecord;
+    }
+
+    boolean isYoung(long nowNanos) {
+        return context.settings().initialNodes() > 1
+                && nowNanos - context.startNanos()
+                        < context.settings().youngPeriod().toNanos()
+                && !context.disables(FormationRule.YOUNG_RUNS);
+    }
+
+    @Override
+    public Ruling ruleOnAttempt(long nowNanos, FormationAttempt attempt, List<FormationOutput> outputs) {
+        return Ruling.ACCEPTED;
+    }
+
+    @Override
+    public Ruling ruleOnFounder(boolean isOverdue, int memberCount, int quorumSize) {
+        if (isOverdue && !context.disables(FormationRule.PROBATION)) {
+            return Ruling.rejected("dissolved the cluster it had formed, which reached only " + memberCount + " of "
+                    + quorumSize + " required members (initial-nodes) within "
+                    + context.settings().confirmWithin().toMillis() + " ms");
+        } else if (view.clusterToJoin() != 0) {
+            return Ruling.rejected("dissolved the cluster it was forming because another cluster already exists");
+        }
+        return memberCount >= quorumSize ? Ruling.ACCEPTED : Ruling.PENDING;
+    }
+
+    @Override
+    public Ruling ruleOnOverdueInvitee(NodeId founder) {
+        return context.disables(FormationRule.PROBATION)
+                ? Ruling.PENDING
+                : Ruling.rejected(
+                        "left the cluster formed by " + founder.address() + ", as it was not confirmed in time");
+    }
+
+    @Override
+    public Ruling ruleOnLateMember() {
+        return Ruling.rejected("became a member after its invitation had expired and must be restarted");
+    }
+
+    /**
+     * Rejects the member once an older cluster has been visible for {@code stableFor}. A node with {@code initialNodes}
+     * of 1 stays, because it would only form its own cluster again after a restart.
+     */
+    @Override
+    public Ruling ruleOnMember(long nowNanos, long clusterId, SortedSet<NodeId> members) {
+        long older = findOlderCluster(clusterId, members);
+        if (older != olderClusterId) {
+            olderClusterId = older;
+            yieldAtNanos = nowNanos + context.settings().stableFor().toNanos();
+        }
+        boolean mayYield = context.settings().initialNodes() > 1 && !context.disables(FormationRule.YOUNGER_ENDS);
+        if (older == 0 || nowNanos - yieldAtNanos < 0 || !mayYield) {
+            return Ruling.ACCEPTED;
+        }
+        return Ruling.rejected("is shutting down because its cluster " + Long.toHexString(clusterId)
+                + " found the older cluster " + Long.toHexString(older) + " at "
+                + FormationAttempt.formatAddresses(view.joinNodesOf(older))
+                + "; restart the node to join the older cluster");
+    }
+
+    /** Returns 0 if there is none that may hold a lease. A recorded cluster counts as older, because it never yields. */
+    private long findOlderCluster(long clusterId, SortedSet<NodeId> members) {
+        long oldest = view.oldestActiveCluster(members);
+        return view.findRecordedPeer(id -> usesRecord && id != clusterId)
+                .filter(peer -> peer.lease() == AdvertisedState.LeaseStatus.VALID)
+                .map(AdvertisedState::clusterId)
+                .orElse(ClusterIds.isOlder(oldest, clusterId) ? oldest : 0);
+    }
+
+    void forgetOlderCluster() {
+        olderClusterId = 0;
+    }
+
+    /** Returns the time at which this node yields to the older cluster that it sees, or {@code fallbackNanos}. */
+    long yieldAtNanosOr(long fallbackNanos) {
+        return olderClusterId == 0 ? fallbackNanos : yieldAtNanos;
+    }
+}
