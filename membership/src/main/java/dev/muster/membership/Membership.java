@@ -1,7 +1,7 @@
 package dev.muster.membership;
 
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.lease.DowningExtension;
+import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import java.util.List;

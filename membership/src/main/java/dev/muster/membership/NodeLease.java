@@ -1,6 +1,6 @@
 package dev.muster.membership;
 
-import dev.muster.membership.lease.DowningExtension;
+import dev.muster.membership.resolver.DowningExtension;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;

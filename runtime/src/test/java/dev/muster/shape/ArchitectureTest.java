@@ -99,7 +99,9 @@ class ArchitectureTest {
     @ParameterizedTest
     @CsvSource({
         "membership, phi",
+        "membership, exit",
         "membership, lease",
+        "membership, resolver",
         "crdt, keyspace",
         "crdt, replication",
         "crdt, presence",

@@ -1,7 +1,7 @@
 package dev.muster.membership.formation;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.lease.DowningConfig;
+import dev.muster.membership.resolver.DowningConfig;
 import dev.muster.membership.swim.SwimConfig;
 
 /**

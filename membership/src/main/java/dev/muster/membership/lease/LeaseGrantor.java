@@ -5,8 +5,12 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
+import dev.muster.membership.exit.DeadMemberTracker;
+import dev.muster.membership.exit.ExitHints;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.RecordConfirmation;
+import dev.muster.membership.record.RecordedVoters;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -23,7 +27,7 @@ import java.util.TreeSet;
  * <p>An accepted claim never times out. It ends only when the claimant withdraws it or is removed, so that the claimant
  * can rely on it when it downs the member. Not thread safe.
  */
-final class LeaseGrantor {
+public final class LeaseGrantor {
     private final NodeId self;
     private final DeadMemberTracker deadMembers;
     private final ExitHints exitHints;
@@ -46,7 +50,7 @@ final class LeaseGrantor {
      * Creates a grantor that treats a lease as expired {@code grantDurationNanos} after granting it. That duration must
      * include the guard for clock drift.
      */
-    LeaseGrantor(
+    public LeaseGrantor(
             NodeId self,
             DeadMemberTracker deadMembers,
             ExitHints exitHints,
@@ -64,7 +68,7 @@ final class LeaseGrantor {
     }
 
     /** Notes whether the set of voters has changed, and which exiting members have become unreachable. */
-    void onViewChanged(long nowNanos, Picture last, Picture next) {
+    public void onViewChanged(long nowNanos, Picture last, Picture next) {
         if (!Standing.haveSameVoters(last.census(), next.census())) {
             votersChangedNanos = nowNanos;
         }
@@ -80,7 +84,7 @@ final class LeaseGrantor {
      * Notes that the set of voters has changed. This restarts the wait for every member's lease, because nodes may
      * still be acting on grants from members that no longer count.
      */
-    void onVotersChanged(long nowNanos) {
+    public void onVotersChanged(long nowNanos) {
         votersChangedNanos = nowNanos;
     }
 
@@ -89,7 +93,7 @@ final class LeaseGrantor {
     }
 
     /** Returns the time after which a granted lease has certainly expired: the lease period plus the guard. */
-    long grantDurationNanos() {
+    public long grantDurationNanos() {
         return grantDurationNanos;
     }
 
@@ -97,7 +101,7 @@ final class LeaseGrantor {
      * Returns whether {@code node} was reported as unreachable while it was exiting. Pekko removes such a member
      * without a downing decision, so it is granted no more leases.
      */
-    boolean wasUnreachableWhileExiting(NodeId node) {
+    public boolean wasUnreachableWhileExiting(NodeId node) {
         return unreachableExiting.contains(node);
     }
 
@@ -105,12 +109,12 @@ final class LeaseGrantor {
      * Votes on a renewal, unless it is a duplicate or out of date. The members in {@code inheritedVictims} are about to
      * be downed and get no lease.
      */
-    void onRenewal(
+    public void onRenewal(
             long nowNanos,
             NodeId from,
             LeaseMessage.Renew renewal,
             Collection<NodeId> inheritedVictims,
-            List<DowningOutput> outputs) {
+            LeaseOutputs outputs) {
         AcceptedClaims previous = claimsByClaimant.get(from);
         if (previous == null || renewal.number() > previous.renewal().number()) {
             deadMembers.onRenewalReceived(from);
@@ -123,8 +127,8 @@ final class LeaseGrantor {
      * Votes again on each lease renewal that reported {@code node} as dead. This node rejected those claims until it
      * had confirmed the death itself.
      */
-    void onDeathConfirmed(
-            long nowNanos, NodeId node, Collection<NodeId> inheritedVictims, List<DowningOutput> outputs) {
+    public void onDeathConfirmed(
+            long nowNanos, NodeId node, Collection<NodeId> inheritedVictims, LeaseOutputs outputs) {
         renewalsClaimingDead(node)
                 .forEach((from, renewal) -> sendVote(nowNanos, from, renewal, inheritedVictims, outputs));
     }
@@ -138,7 +142,7 @@ final class LeaseGrantor {
             NodeId from,
             LeaseMessage.Renew renewal,
             Collection<NodeId> inheritedVictims,
-            List<DowningOutput> outputs) {
+            LeaseOutputs outputs) {
         boolean isDenied =
                 hasAcceptedClaimOn(from) || inheritedVictims.contains(from) || unreachableExiting.contains(from);
         SortedMap<NodeId, Claim.Kind> accepted = new TreeMap<>();
@@ -172,7 +176,7 @@ final class LeaseGrantor {
                         .limit(LeaseMessage.MAX_NODES - remainingLeases.size())
                         .toList();
         LeaseMessage.Grant grant = isDenied ? LeaseMessage.Grant.DENIED : LeaseMessage.Grant.GRANTED;
-        outputs.add(new DowningOutput.Send(
+        outputs.send(
                 from,
                 new LeaseMessage.Vote(
                         renewal.number(),
@@ -181,19 +185,19 @@ final class LeaseGrantor {
                         recordedVoters.record().revision(),
                         outlived,
                         confirmation.ownRemainingNanos(nowNanos),
-                        ownStanding)));
+                        ownStanding));
     }
 
     /**
      * Accepts a claim that a member is dead only if this node has proof of the death or misses the member's renewals
      * too. Without proof, it also starts a probe. All other claims are accepted without a check.
      */
-    private boolean acceptsClaim(long nowNanos, Claim claim, List<DowningOutput> outputs) {
+    private boolean acceptsClaim(long nowNanos, Claim claim, LeaseOutputs outputs) {
         if (claim.kind() != Claim.Kind.DEAD || deadMembers.isDead(claim.node())) {
             return true;
         }
         if (deadMembers.startProbeIfDue(nowNanos, claim.node())) {
-            outputs.add(new DowningOutput.ProbePort(claim.node()));
+            outputs.probePort(claim.node());
         }
         return exitHints.isSilent(nowNanos, claim.node());
     }
@@ -207,14 +211,14 @@ final class LeaseGrantor {
      * Returns how long {@code node} may still act on a lease that this node granted. A change of voters counts as a
      * grant to every member, because former voters may have granted leases just before the change.
      */
-    long remainingLeaseNanos(long nowNanos, NodeId node) {
+    public long remainingLeaseNanos(long nowNanos, NodeId node) {
         long grantNanos = lastGrantNanos.getOrDefault(node, votersChangedNanos);
         long last = grantNanos - votersChangedNanos > 0 ? grantNanos : votersChangedNanos;
         return deadMembers.isDead(node) ? 0 : Math.max(0, last + grantDurationNanos - nowNanos);
     }
 
     /** Records this node's own claims, which bind it as a voter just like those of other nodes. */
-    void setOwnClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
+    public void setOwnClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {
         storeClaims(self, new AcceptedClaims(renewal, new TreeMap<>(kinds)));
     }
 
@@ -244,7 +248,7 @@ final class LeaseGrantor {
     }
 
     /** Returns whether this node has made or accepted a claim on {@code node}, and so must not grant it a lease. */
-    boolean hasAcceptedClaimOn(NodeId node) {
+    public boolean hasAcceptedClaimOn(NodeId node) {
         return activeClaimants.stream()
                 .anyMatch(claimant -> acceptedClaimsFrom(claimant).containsKey(node));
     }
@@ -253,12 +257,12 @@ final class LeaseGrantor {
      * Returns the members that some node has declared fenced. They are downed as soon as a quorum has acknowledged
      * that.
      */
-    SortedSet<NodeId> fencedMembers() {
+    public SortedSet<NodeId> fencedMembers() {
         return membersFencedByOthersThan(List.of());
     }
 
     /** Returns the members that a node outside {@code excludedClaimants} has declared fenced. */
-    SortedSet<NodeId> membersFencedByOthersThan(Collection<NodeId> excludedClaimants) {
+    public SortedSet<NodeId> membersFencedByOthersThan(Collection<NodeId> excludedClaimants) {
         SortedSet<NodeId> fenced = new TreeSet<>();
         activeClaimants.forEach(claimant -> acceptedClaimsFrom(claimant).forEach((node, kind) -> {
             if (kind == Claim.Kind.FENCED && !excludedClaimants.contains(claimant)) {
@@ -268,7 +272,7 @@ final class LeaseGrantor {
         return fenced;
     }
 
-    void retainMembers(Collection<NodeId> members) {
+    public void retainMembers(Collection<NodeId> members) {
         lastGrantNanos.keySet().retainAll(members);
         claimsByClaimant.keySet().retainAll(members);
         activeClaimants.retainAll(members);

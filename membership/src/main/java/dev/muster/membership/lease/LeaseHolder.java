@@ -3,10 +3,14 @@ package dev.muster.membership.lease;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
+import dev.muster.membership.exit.DeadMemberTracker;
+import dev.muster.membership.record.ClusterRecordUpdater;
+import dev.muster.membership.record.RecordedVoters;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayDeque;
@@ -23,7 +27,7 @@ import java.util.function.Predicate;
  * Implements the holder's side of the lease protocol. It counts the grants for this node's renewals, extends the lease
  * when they form a quorum, and determines when the node must down itself for lack of a lease. Not thread safe.
  */
-final class LeaseHolder {
+public final class LeaseHolder {
     private final NodeId self;
     private final PlantedFaults faults;
     private final long leaseDurationNanos;
@@ -40,7 +44,7 @@ final class LeaseHolder {
 
     private boolean hasLateVote;
 
-    LeaseHolder(
+    public LeaseHolder(
             NodeId self,
             DowningSettings settings,
             DeadMemberTracker deadMembers,
@@ -61,7 +65,7 @@ final class LeaseHolder {
      * Updates the membership. The caller must then exempt the members that left gracefully and call
      * {@link #updateLease(long)}.
      */
-    void onViewChanged(long nowNanos, Census census) {
+    public void onViewChanged(long nowNanos, Census census) {
         jointQuorum.onViewChanged(census);
         if (lease.isValid(nowNanos)) {
             jointQuorum.clearHistory();
@@ -72,7 +76,7 @@ final class LeaseHolder {
      * Stops counting {@code node} in past memberships, because it cannot have taken part in a decision to down this
      * node.
      */
-    void exemptFromPastQuorums(NodeId node) {
+    public void exemptFromPastQuorums(NodeId node) {
         jointQuorum.exemptFromPastQuorums(node);
     }
 
@@ -83,7 +87,7 @@ final class LeaseHolder {
      *
      * @return whether the current set of voters changed
      */
-    boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, Census census) {
+    public boolean excludeDeadMembers(long nowNanos, SortedSet<NodeId> dead, Census census) {
         boolean isChanged = false;
         if (hasLease(nowNanos) && !dead.isEmpty()) {
             dead.forEach(jointQuorum::exemptFromPastQuorums);
@@ -96,28 +100,28 @@ final class LeaseHolder {
     }
 
     /** Records that {@code node} has quarantined this node and will never grant it a lease again. */
-    void onQuarantinedBy(NodeId node) {
+    public void onQuarantinedBy(NodeId node) {
         jointQuorum.onQuarantinedBy(node);
     }
 
     /** Returns whether {@code side} is a joint quorum, as defined by {@link JointQuorum}. */
-    boolean isQuorum(SortedSet<NodeId> side) {
+    public boolean isQuorum(SortedSet<NodeId> side) {
         return jointQuorum.isQuorum(side);
     }
 
-    void onRenewalSent(long nowNanos, long renewalNumber) {
+    public void onRenewalSent(long nowNanos, long renewalNumber) {
         lease.onRenewalSent(nowNanos, renewalNumber, self);
         evaluateRenewal(nowNanos, renewalNumber);
     }
 
     /** Stores a grant. The caller must call {@link #countGrants} afterward, but may do so once for many grants. */
-    void onGrant(long renewalNumber, NodeId voter) {
+    public void onGrant(long renewalNumber, NodeId voter) {
         lease.onGrant(renewalNumber, voter);
         uncountedRenewals.add(renewalNumber);
     }
 
     /** Notes a vote for {@link #countLateVotes}. A denial that arrives in time does not show slowness. */
-    void onVote(long nowNanos, long renewalNumber, NodeId voter, boolean isGranted) {
+    public void onVote(long nowNanos, long renewalNumber, NodeId voter, boolean isGranted) {
         if (!lease.isValid(nowNanos)) {
             boolean isLate = !lease.mayStillGiveLease(nowNanos, renewalNumber);
             hasLateVote |= isLate;
@@ -131,7 +135,7 @@ final class LeaseHolder {
      * Returns whether a quorum has answered this node, but too late for a lease, and if so restarts the self-downing
      * timer. Members answer only other members, so this node has been neither removed nor cut off.
      */
-    boolean countLateVotes(long nowNanos) {
+    public boolean countLateVotes(long nowNanos) {
         recentVoters.add(self);
         boolean isLateQuorum = hasLateVote && !lease.isValid(nowNanos) && jointQuorum.isQuorum(recentVoters);
         if (isLateQuorum || lease.isValid(nowNanos)) {
@@ -145,7 +149,7 @@ final class LeaseHolder {
     }
 
     /** Checks whether the grants that were stored since the last call complete a quorum. */
-    void countGrants(long nowNanos) {
+    public void countGrants(long nowNanos) {
         uncountedRenewals.forEach(renewalNumber -> evaluateRenewal(nowNanos, renewalNumber));
         uncountedRenewals.clear();
     }
@@ -167,7 +171,7 @@ final class LeaseHolder {
     }
 
     /** Extends the lease if a quorum has granted one of the pending renewals. */
-    void updateLease(long nowNanos) {
+    public void updateLease(long nowNanos) {
         if (jointQuorum.isSelfVoter()
                 && (lease.isValid(nowNanos) || recordUpdater.mayBeginLease(nowNanos))
                 && lease.extendFromNewestQuorum(jointQuorum::isQuorum)) {
@@ -180,17 +184,17 @@ final class LeaseHolder {
         }
     }
 
-    boolean hasLease(long nowNanos) {
+    public boolean hasLease(long nowNanos) {
         return lease.isValid(nowNanos);
     }
 
     /** Returns the time at which the lease expires or expired. */
-    long expiryNanos() {
+    public long expiryNanos() {
         return lease.expiryNanos();
     }
 
     /** Returns the subset of {@code members} that has granted no renewal since the last successful one. */
-    SortedSet<NodeId> membersWithoutGrant(SortedSet<NodeId> members) {
+    public SortedSet<NodeId> membersWithoutGrant(SortedSet<NodeId> members) {
         return Split.without(members, lease.grantors());
     }
 
@@ -201,7 +205,8 @@ final class LeaseHolder {
      *
      * @param isWaitingForStore whether the store is unavailable and this node may get a lease once it is back
      */
-    Optional<Decision.Ground> findSelfDowningReason(long nowNanos, Judgement judgement, boolean isWaitingForStore) {
+    public Optional<Decision.Ground> findSelfDowningReason(
+            long nowNanos, Judgement judgement, boolean isWaitingForStore) {
         if (jointQuorum.isQuorumLostToQuarantine()) {
             return Optional.of(Decision.Ground.REMOVED);
         }
@@ -220,16 +225,16 @@ final class LeaseHolder {
         return hasTimedOut ? Optional.of(ground) : Optional.empty();
     }
 
-    void onUnleasedActorsStarted() {
+    public void onUnleasedActorsStarted() {
         selfDowningTimer.onUnleasedActorsStarted();
     }
 
     /** Returns whether the remaining members could still form the joint quorum. */
-    boolean canRegainLease() {
+    public boolean canRegainLease() {
         return !jointQuorum.isQuorumImpossible();
     }
 
-    void dropLease(long nowNanos) {
+    public void dropLease(long nowNanos) {
         lease.drop(nowNanos);
     }
 
@@ -354,7 +359,7 @@ final class LeaseHolder {
      * that removed it send it nothing, and members that joined later have no record of it. Time during which this
      * process was paused or was waiting for the store does not count.
      *
-     * <p>A node with actors that do not check the lease has a third limit, on which their {@link RemovalMargin} relies.
+     * <p>A node with actors that do not check the lease has a third limit, on which their removal margin relies.
      * It also applies while the store is unavailable and while votes arrive late. Not thread safe.
      */
     static final class SelfDowningTimer {

@@ -41,7 +41,7 @@ public sealed interface LeaseMessage {
         }
 
         /** Creates a renewal from a node that has no cluster record. */
-        Renew(long number, List<Claim> claims) {
+        public Renew(long number, List<Claim> claims) {
             this(number, claims, 0);
         }
 
@@ -63,7 +63,7 @@ public sealed interface LeaseMessage {
      *     record is at least as new
      * @param outlived the members that the voter has proven dead while it held a lease. Empty unless the renewal has
      *     claims and the lease is granted, and always empty from a release in which a minority cannot continue
-     * @param confirmedNanos the time left of the voter's own {@link RecordConfirmation}, or
+     * @param confirmedNanos the time left of the voter's own confirmation of the record, or
      *     {@link #CHALLENGES_UNSUPPORTED}
      * @param standing the sender's own standing
      */
@@ -87,23 +87,13 @@ public sealed interface LeaseMessage {
             this(number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, Standing.VOTER);
         }
 
-        /** Creates a vote from a node that does not answer challenges. */
-        Vote(
-                long number,
-                Grant grant,
-                List<RemainingLease> remainingLeases,
-                long recordRevision,
-                List<NodeId> outlived) {
-            this(number, grant, remainingLeases, recordRevision, outlived, CHALLENGES_UNSUPPORTED);
-        }
-
-        /** Creates a vote from a node that has outlived no member. */
+        /** Creates a vote from a node that has outlived no member and does not answer challenges. */
         public Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision) {
-            this(number, grant, remainingLeases, recordRevision, List.of());
+            this(number, grant, remainingLeases, recordRevision, List.of(), CHALLENGES_UNSUPPORTED);
         }
 
         /** Creates a vote from a node that has no cluster record. */
-        Vote(long number, Grant grant, List<RemainingLease> remainingLeases) {
+        public Vote(long number, Grant grant, List<RemainingLease> remainingLeases) {
             this(number, grant, remainingLeases, 0);
         }
 

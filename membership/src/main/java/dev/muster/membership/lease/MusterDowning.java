@@ -1,37 +1,7 @@
 package dev.muster.membership.lease;
 
-import com.typesafe.config.Config;
-import dev.muster.membership.NodeId;
-import dev.muster.membership.downing.Decision;
-import dev.muster.membership.downing.DecisionLogFormat;
-import dev.muster.membership.downing.DirectConnections;
-import dev.muster.membership.downing.LeaseMajority;
-import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.MembershipView;
-import dev.muster.membership.swim.SwimExtension;
-import dev.muster.membership.wire.ControlTransport;
-import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import dev.muster.membership.resolver.ResolverProvider;
 import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Props;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.DowningProvider;
-import org.apache.pekko.cluster.sbr.SplitBrainResolverProvider;
-import org.apache.pekko.coordination.lease.javadsl.Lease;
-import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import scala.Option;
-import scala.concurrent.duration.FiniteDuration;
 
 /**
  * Muster's split brain resolver, which any Pekko Cluster application can use as its downing provider. It downs a member
@@ -52,21 +22,7 @@ import scala.concurrent.duration.FiniteDuration;
  *
  * <p>With {@code dry-run = on}, Pekko's own resolver makes the decisions, and Muster only logs what it would have done.
  */
-public class MusterDowning extends DowningProvider {
-    private static final Logger LOG = OneLineLogger.of(MusterDowning.class);
-    static final String PROVIDER_KEY = "pekko.cluster.downing-provider-class";
-
-    private static final Set<String> PROVIDER_CLASS_NAMES =
-            Set.of(MusterDowning.class.getName(), "dev.muster.membership.internal.MusterDowning");
-
-    private static final String TRANSPORT_NAME = "muster-downing";
-    private static final List<String> ACTOR_PATH = List.of("system", "cluster", "core", "daemon", "downingProvider");
-    private static final Duration SELF_TEST_TIMEOUT = Duration.ofSeconds(10);
-
-    private final ExtendedActorSystem system;
-    private final DowningConfig config;
-    private final Optional<DowningProvider> dryRunResolver;
-
+public class MusterDowning extends ResolverProvider {
     /**
      * Creates the provider. Pekko calls this constructor by reflection when the cluster starts.
      *
@@ -74,118 +30,6 @@ public class MusterDowning extends DowningProvider {
      *     names the key
      */
     public MusterDowning(ActorSystem system) {
-        this.system = (ExtendedActorSystem) system;
-        this.config = DowningConfig.of(system.settings().config());
-        boolean isDryRun = system.settings().config().getBoolean(DowningConfig.DRY_RUN_KEY);
-        this.dryRunResolver = isDryRun ? Optional.of(new SplitBrainResolverProvider(system)) : Optional.empty();
-        ShutdownConnectionCloser.registerShutdownTask(this.system);
-    }
-
-    /** Returns whether {@code config} selects this class, or its alias, as the downing provider. */
-    static boolean isConfiguredProvider(Config config) {
-        return PROVIDER_CLASS_NAMES.contains(config.getString(PROVIDER_KEY));
-    }
-
-    @Override
-    public FiniteDuration downRemovalMargin() {
-        return dryRunResolver
-                .map(DowningProvider::downRemovalMargin)
-                .orElseGet(() ->
-                        FiniteDuration.create(RemovalMargin.read(system, config).toNanos(), TimeUnit.NANOSECONDS));
-    }
-
-    @Override
-    public Option<Props> downingActorProps() {
-        Lease externalLease = config.settings().strategy() instanceof LeaseMajority ? createExternalLease() : null;
-        return Option.apply(SwimExtension.clusterActorProps(
-                DowningActor.Command.class,
-                DowningActor.FrameReceived::new,
-                DowningActor.ClusterEventReceived::new,
-                createBehavior(externalLease)));
-    }
-
-    private Behavior<DowningActor.Command> createBehavior(@Nullable Lease externalLease) {
-        return Behaviors.setup(context -> {
-            Cluster cluster = Cluster.get(system);
-            SwimExtension swim = SwimExtension.get(system);
-            DowningExtension extension = DowningExtension.get(system);
-            extension.setActor(Adapter.toClassic(context.getSelf()));
-            dryRunResolver
-                    .map(provider -> provider.downingActorProps().get())
-                    .ifPresent(resolverProps -> Adapter.actorOf(context, resolverProps, "pekko"));
-            NodeId self = MembershipView.toNodeId(cluster.selfUniqueAddress());
-            extension.fileLocks().acquire(self);
-            system.registerOnTermination(() -> extension.fileLocks().release(self));
-            boolean isDirect = DirectConnections.areDirect(system.settings().config());
-            if (isDirect) {
-                LOG.info(
-                        "A refused connection counts as proof that a member's process has exited, because {} is on",
-                        DirectConnections.SETTING);
-            }
-            DowningActor.Setup setup = new DowningActor.Setup(
-                    self,
-                    config.settings(),
-                    new DowningCodec(swim.clusterName()),
-                    new ControlTransport(system, TRANSPORT_NAME, ACTOR_PATH),
-                    cluster,
-                    swim,
-                    system.dispatchers().lookup(SwimExtension.PORT_DISPATCHER),
-                    externalLease,
-                    extension,
-                    this::logAndPublishDecision,
-                    isDirect,
-                    dryRunResolver.isPresent());
-            swim.addListener(output -> context.getSelf().tell(new DowningActor.SwimOutputReceived(output)));
-            return DowningActor.create(setup);
-        });
-    }
-
-    private void logAndPublishDecision(Decision decision) {
-        LOG.info(
-                "{} {} ({}): {}",
-                dryRunResolver.isEmpty() ? "Downing" : "Would down",
-                decision.victims(),
-                decision.ground(),
-                DecisionLogFormat.format(decision));
-        DowningExtension.get(system).publishDecision(decision);
-    }
-
-    /**
-     * Creates the lease for {@code lease-majority}. The implementation is first tested under a different lease name, so
-     * that a misconfiguration fails at startup instead of during a partition.
-     */
-    private Lease createExternalLease() {
-        Config settings = system.settings().config().getConfig(DowningConfig.ROOT + ".lease-majority");
-        String implementation = settings.getString("implementation");
-        String name =
-                settings.getString("name").isEmpty() ? system.name() + "-muster-downing" : settings.getString("name");
-        String owner = Cluster.get(system).selfAddress().hostPort();
-        LeaseProvider leases = LeaseProvider.get(system);
-        verifyAcquireAndRelease(
-                leases.getLease(name + "-test-" + owner.replaceAll("[^a-zA-Z0-9]", "-"), implementation, owner));
-        return leases.getLease(name, implementation, owner);
-    }
-
-    private static void verifyAcquireAndRelease(Lease lease) {
-        try {
-            boolean isAcquired =
-                    lease.acquire().toCompletableFuture().get(SELF_TEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            boolean isReleased = isAcquired
-                    && lease.release().toCompletableFuture().get(SELF_TEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            if (!isReleased) {
-                throw new IllegalStateException("Startup test of the external lease failed: it could not be "
-                        + (isAcquired ? "released" : "acquired")
-                        + ". Check muster.downing.lease-majority and the lease service.");
-            }
-        } catch (ExecutionException | TimeoutException failure) {
-            throw new IllegalStateException(
-                    "Startup test of the external lease failed: " + failure
-                            + ". Check muster.downing.lease-majority and the lease service.",
-                    failure);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(
-                    "Interrupted while testing the external lease of muster.downing.lease-majority", interrupted);
-        }
+        super(system);
     }
 }

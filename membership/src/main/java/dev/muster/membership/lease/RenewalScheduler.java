@@ -1,19 +1,21 @@
 package dev.muster.membership.lease;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when this node sends a lease renewal, and to which members. A routine renewal goes only to a
  * quorum, and to the remaining members only if that yields too few grants. For a skipped member, this is
  * the same as a lost or late message, so safety does not depend on it. Not thread safe.
  */
-final class RenewalScheduler {
+public final class RenewalScheduler {
     private static final int MAX_SMALL_CLUSTER_SIZE = 32;
     /** In a large cluster, a routine renewal goes to a majority plus one in this many members. */
     private static final int MARGIN_DIVISOR = 20;
@@ -23,16 +25,18 @@ final class RenewalScheduler {
     private final PlantedFaults faults;
     private final long leaseDurationNanos;
     private final long intervalNanos;
-    /** The latest renewal, addressed to each member that has not been sent it yet. */
-    private final List<DowningOutput> deferredSends = new ArrayList<>();
+    /** The members that have not been sent the latest renewal yet. */
+    private final List<NodeId> skippedMembers = new ArrayList<>();
 
     /** The members that have not voted since they were last sent a renewal. */
     private final SortedSet<NodeId> silentMembers = new TreeSet<>();
 
+    private LeaseMessage.@Nullable Renew latestRenewal;
     private long nextRenewalNanos;
     private boolean isUrgent;
 
-    RenewalScheduler(NodeId self, DowningSettings settings, LeaseHolder holder, PlantedFaults faults, long nowNanos) {
+    public RenewalScheduler(
+            NodeId self, DowningSettings settings, LeaseHolder holder, PlantedFaults faults, long nowNanos) {
         this.self = self;
         this.holder = holder;
         this.faults = faults;
@@ -45,24 +49,24 @@ final class RenewalScheduler {
      * Makes the next renewal due immediately and sends it to all members, because the claims, the membership or the
      * record changed or the lease was dropped.
      */
-    void requestImmediateRenewal() {
+    public void requestImmediateRenewal() {
         isUrgent = true;
     }
 
-    boolean isLargeCluster(int memberCount) {
+    public boolean isLargeCluster(int memberCount) {
         return memberCount > MAX_SMALL_CLUSTER_SIZE || faults.disables(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
     }
 
-    void onVote(NodeId voter) {
+    public void onVote(NodeId voter) {
         silentMembers.remove(voter);
     }
 
-    boolean isDue(long nowNanos) {
+    public boolean isDue(long nowNanos) {
         return isUrgent || nowNanos - nextRenewalNanos >= 0;
     }
 
     /** Sends {@code renewal} to all of {@code members}, or to a subset if the renewal is routine. */
-    void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, List<DowningOutput> outputs) {
+    public void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, LeaseOutputs outputs) {
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
@@ -73,10 +77,13 @@ final class RenewalScheduler {
         SortedSet<NodeId> recipients = maySkipMembers ? selectRecipients(members, renewal.number()) : members;
         silentMembers.addAll(recipients);
         silentMembers.remove(self);
-        deferredSends.clear();
+        latestRenewal = renewal;
+        skippedMembers.clear();
         for (NodeId node : members) {
-            if (!node.equals(self)) {
-                (recipients.contains(node) ? outputs : deferredSends).add(new DowningOutput.Send(node, renewal));
+            if (!recipients.contains(node) && !node.equals(self)) {
+                skippedMembers.add(node);
+            } else if (!node.equals(self)) {
+                outputs.send(node, renewal);
             }
         }
         nextRenewalNanos = nowNanos + intervalNanos;
@@ -103,12 +110,16 @@ final class RenewalScheduler {
      * Sends the latest renewal to the skipped members if it has not reached a quorum within a third of the renewal
      * interval. The lease still runs from the first send.
      */
-    void sendDeferredIfNoQuorum(long nowNanos, List<DowningOutput> outputs) {
+    public void sendDeferredIfNoQuorum(long nowNanos, LeaseOutputs outputs) {
         long sentNanos = nextRenewalNanos - intervalNanos;
         boolean lacksQuorum = sentNanos + leaseDurationNanos - holder.expiryNanos() > 0;
-        if (lacksQuorum && nowNanos - sentNanos >= intervalNanos / 3 && !faults.disables(DowningRule.ASK_THE_REST)) {
-            outputs.addAll(deferredSends);
-            deferredSends.clear();
+        LeaseMessage.Renew renewal = latestRenewal;
+        if (renewal != null
+                && lacksQuorum
+                && nowNanos - sentNanos >= intervalNanos / 3
+                && !faults.disables(DowningRule.ASK_THE_REST)) {
+            skippedMembers.forEach(node -> outputs.send(node, renewal));
+            skippedMembers.clear();
         }
     }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A node also becomes {@code STARTED} if it is the oldest member that is up, because a cluster needs a voter, or if
  * a member lacks {@link Standing#STARTING_ROLE}, because that member counts every node that is up. Not thread safe.
  */
-final class Standings {
+public final class Standings {
     private static final int FOUNDER_AGE = 1;
 
     private final NodeId self;
@@ -47,18 +47,18 @@ final class Standings {
 
     private boolean hasSeenOthers;
 
-    Standings(NodeId self, Strategy strategy, PlantedFaults faults) {
+    public Standings(NodeId self, Strategy strategy, PlantedFaults faults) {
         this.self = self;
         // An external lease lets any side survive, and only a voter competes for it.
         this.isEnabled = !(strategy instanceof LeaseMajority) && !faults.disables(DowningRule.ONLY_STARTED_NODES_VOTE);
         this.needsAllGrants = !faults.disables(DowningRule.ALL_MEMBERS_ADMIT_A_VOTER);
     }
 
-    Standing own() {
+    public Standing own() {
         return own;
     }
 
-    void onViewChanged(Picture next) {
+    public void onViewChanged(Picture next) {
         Census census = next.census();
         if (reported.census().voters().stream()
                 .anyMatch(member -> census.find(member.node()).isEmpty())) {
@@ -88,19 +88,19 @@ final class Standings {
         return isEnabled && Standing.of(member) != Standing.VOTER;
     }
 
-    void onStartFinished() {
+    public void onStartFinished() {
         advance(self, Standing.STARTED);
         promoteIfGrantedByAll();
     }
 
-    void onRenewalSent(long number) {
+    public void onRenewalSent(long number) {
         if (own == Standing.STARTED && firstCountedRenewal == null) {
             firstCountedRenewal = number;
         }
     }
 
     /** Handles a message from a member, and returns whether {@link #picture} may have changed. */
-    boolean onMessage(NodeId from, LeaseMessage message) {
+    public boolean onMessage(NodeId from, LeaseMessage message) {
         if (message instanceof LeaseMessage.Renew renewal) {
             return onStandingReported(from, renewal.standing());
         } else if (message instanceof LeaseMessage.Vote vote) {
@@ -148,7 +148,7 @@ final class Standings {
     }
 
     /** Returns the latest view, with each member's standing as far as this node has learned it. */
-    Picture picture() {
+    public Picture picture() {
         int ownAge = ownAge();
         List<Voter> members = reported.census().voters().stream()
                 .map(member -> Standing.of(member) == Standing.VOTER

@@ -5,7 +5,7 @@ package dev.muster.membership.lease;
  * the wall clock keeps running, so the offset between them grows. A wall clock that is set forward has the same effect.
  * Not thread safe.
  */
-final class SuspendDetector {
+public final class SuspendDetector {
     /** The largest jump that is treated as a clock correction. The lease guard covers a shorter suspension. */
     private static final long TOLERANCE_NANOS = 100_000_000L;
 
@@ -19,7 +19,7 @@ final class SuspendDetector {
 
     private long wallClockOffsetNanos;
 
-    SuspendDetector(long monotonicNanos, long wallMillis) {
+    public SuspendDetector(long monotonicNanos, long wallMillis) {
         this.wallClockOffsetNanos = wallMillis * NANOS_PER_MILLI - monotonicNanos;
     }
 
@@ -30,7 +30,7 @@ final class SuspendDetector {
      * @param wallMillis the wall clock
      * @param afterNanos the monotonic clock just after the wall clock was read
      */
-    boolean wasSuspended(long beforeNanos, long wallMillis, long afterNanos) {
+    public boolean wasSuspended(long beforeNanos, long wallMillis, long afterNanos) {
         if (afterNanos - beforeNanos > MAX_CLOCK_READ_NANOS) {
             return false;
         }

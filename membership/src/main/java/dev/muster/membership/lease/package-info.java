@@ -1,7 +1,6 @@
 /**
- * Controls which nodes may act and when a member may be replaced. Each node holds a lease from a quorum of the members
- * (Gray and Cheriton, "Leases", SOSP 1989), and a member is downed only after it can no longer hold one. Start reading
- * at {@link DowningStateMachine}; the safety argument is in docs/internals/split-brain.md.
+ * Controls which nodes may act: each holds a lease from a quorum of the members (Gray and Cheriton, "Leases", SOSP
+ * 1989). {@link MusterDowning} is here only because configurations and joining nodes name it.
  */
 @Internal
 @NullMarked

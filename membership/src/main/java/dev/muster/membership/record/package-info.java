@@ -1,4 +1,4 @@
-/** Decides whether the cluster in the store's record is alive. Formation, downing and the stores share these rules. */
+/** Reads, writes and challenges the cluster record in the store, and counts quorums against it. */
 @Internal
 @NullMarked
 package dev.muster.membership.record;

@@ -3,7 +3,7 @@ package dev.muster.membership.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.DowningHarness;
+import dev.muster.membership.resolver.DowningHarness;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
 import java.util.SortedMap;

@@ -1,8 +1,8 @@
 package dev.muster.membership.lease;
 
-import static dev.muster.membership.lease.DowningHarness.A;
-import static dev.muster.membership.lease.DowningHarness.B;
-import static dev.muster.membership.lease.DowningHarness.C;
+import static dev.muster.membership.resolver.DowningHarness.A;
+import static dev.muster.membership.resolver.DowningHarness.B;
+import static dev.muster.membership.resolver.DowningHarness.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
@@ -13,6 +13,7 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
+import dev.muster.membership.record.RecordedVoters;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import java.time.Duration;

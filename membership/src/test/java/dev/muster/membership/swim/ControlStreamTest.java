@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.PeerHealth.Liveness;
 import dev.muster.membership.SwimMetrics;
-import dev.muster.membership.lease.HeldUp;
+import dev.muster.membership.resolver.HeldUp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 @Tag("real-time")
 class ControlStreamTest {
     private static final String SETTINGS = PlainNodes.ADOPTED + """
-            pekko.actor.serializers.held-up = "dev.muster.membership.lease.HeldUp$Serializer"
-            pekko.actor.serialization-bindings { "dev.muster.membership.lease.HeldUp" = held-up }
+            pekko.actor.serializers.held-up = "dev.muster.membership.resolver.HeldUp$Serializer"
+            pekko.actor.serialization-bindings { "dev.muster.membership.resolver.HeldUp" = held-up }
             pekko.remote.artery.advanced.outbound-message-queue-size = 64
             muster.swim.local.probe { interval = 1s, most-timeout = 900ms }
             muster.swim.local.suspicion.least = 2s

@@ -1,7 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.membership.ContactPoint;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;

@@ -2,11 +2,11 @@ package dev.muster.simulation.downing;
 
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.KeepOldest;
 import dev.muster.membership.downing.StaticQuorum;
 import dev.muster.membership.downing.Strategy;
-import dev.muster.membership.lease.DowningSettings;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

@@ -7,7 +7,7 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Phase;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.simulation.CoverageCounters;

@@ -6,7 +6,7 @@ import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.Links;
 import dev.muster.faults.PauseMode;
-import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.rules.DowningRule;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.lease.DowningOutput;
+import dev.muster.membership.resolver.DowningOutput;
 
 /** Provides default handlers for the downing outputs that no simulation executes. */
 public interface SimulatedDowningHandler extends DowningOutput.Handler {

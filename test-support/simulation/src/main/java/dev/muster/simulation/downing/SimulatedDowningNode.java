@@ -3,10 +3,10 @@ package dev.muster.simulation.downing;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.DowningCodec;
-import dev.muster.membership.lease.DowningOutput;
-import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.LeaseCodec;
+import dev.muster.membership.resolver.DowningOutput;
+import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.simulation.downing.SimulatedFrame.PekkoMessage;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * detection, and executes its outputs as the actors do in a real node.
  */
 final class SimulatedDowningNode implements SimulatedDowningHandler {
-    private static final DowningCodec CODEC = new DowningCodec("simulation");
+    private static final LeaseCodec CODEC = new LeaseCodec("simulation");
     private static final int FANOUT_WITHOUT_CONVERGENCE = 3;
 
     final int nodeIndex;
@@ -301,7 +301,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     private void receive(SimulatedFrame frame) {
         if (frame instanceof SimulatedFrame.DowningPacket downingPacket) {
-            DowningCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
+            LeaseCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
             detector.recordSenderIfTracked(world.nodeTable.indexOf(packet.from()), 0);
             execute(downing.receive(localClockNanos(), packet.from(), packet.message()));
         } else if (frame instanceof SimulatedFrame.PekkoEnvelope envelope) {
@@ -436,7 +436,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     @Override
     public void onSend(DowningOutput.Send output) {
-        byte[] bytes = CODEC.encode(new DowningCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
+        byte[] bytes = CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
         world.network.send(
                 name,
                 NodeTable.hostName(world.nodeTable.addressOf(world.nodeTable.indexOf(output.to()))),

@@ -1,9 +1,9 @@
 package dev.muster.simulation.exploration;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.DowningOutput;
-import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
+import dev.muster.membership.resolver.DowningOutput;
+import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;

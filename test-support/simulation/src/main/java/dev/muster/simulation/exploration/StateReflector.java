@@ -5,8 +5,10 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
-import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.membership.record.RecordedVoters;
+import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -31,14 +33,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The hash depends on field names. A numeric field or collection whose name ends in {@code Nanos} holds timestamps,
  * and any other number is treated as the sequence number of a lease renewal. A record component named {@code sentNanos}
- * marks a pending renewal. Renaming such fields in the {@code lease} package changes which states count as equal.
+ * marks a pending renewal. Renaming such fields in the state machine changes which states count as equal.
  *
  * <p>Timestamps are hashed relative to the current time. All those more than {@code horizonNanos} in the past count as
  * equal, because the protocol no longer distinguishes them. An idle cluster therefore has a finite number of states.
  */
 @SuppressWarnings({"EnumOrdinal", "unchecked"}) // enum ordinals only go into an in-memory hash and are never stored
 final class StateReflector {
-    private static final String STATE_MACHINE_PACKAGE = DowningStateMachine.class.getPackageName();
+    private static final Set<String> STATE_MACHINE_PACKAGES = Set.of(
+            DowningStateMachine.class.getPackageName(),
+            LeaseMessage.class.getPackageName(),
+            RecordedVoters.class.getPackageName(),
+            DeadMemberTracker.class.getPackageName());
     private static final String TIMESTAMP_SUFFIX = "Nanos";
     private static final Map<Class<?>, List<Field>> FIELDS = new HashMap<>();
     private static final Map<Class<?>, Constructor<?>> CONSTRUCTORS = new HashMap<>();
@@ -93,7 +99,7 @@ final class StateReflector {
     }
 
     /**
-     * Copies the value if it is a Java record from the downing state machine's package, because such a record may
+     * Copies the value if it is a Java record from the downing state machine's packages, because such a record may
      * contain mutable collections. Returns other values unchanged.
      */
     private static Object copyIfMutableRecord(Object value) {
@@ -116,12 +122,12 @@ final class StateReflector {
     }
 
     private static boolean isInStateMachinePackage(Object value) {
-        return value.getClass().getPackageName().equals(STATE_MACHINE_PACKAGE);
+        return STATE_MACHINE_PACKAGES.contains(value.getClass().getPackageName());
     }
 
     /**
      * Returns whether the value is a mutable object inside the downing state machine, that is, an instance of a class
-     * in its package that is neither a record nor an enum.
+     * in its packages that is neither a record nor an enum.
      */
     private static boolean isStatefulComponent(@Nullable Object value) {
         return value != null

@@ -1,7 +1,7 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.rules.DowningRule;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -3,7 +3,7 @@ package dev.muster.simulation.downing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.membership.lease.DowningSettings;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.rules.DowningRule;
 import java.util.EnumSet;
 import java.util.List;

@@ -4,16 +4,16 @@ import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Voter;
-import dev.muster.membership.lease.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.DowningCodec;
-import dev.muster.membership.lease.DowningOutput;
-import dev.muster.membership.lease.DowningSettings;
-import dev.muster.membership.lease.DowningStateMachine;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
+import dev.muster.membership.lease.LeaseCodec;
 import dev.muster.membership.lease.LeaseMessage;
 import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.resolver.DowningOutput;
+import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
@@ -53,7 +53,7 @@ final class LeaseTraffic {
     /** The number of messages that the member received, and the CPU time of all its work. */
     record Cost(long received, long cpuNanos) {}
 
-    private final DowningCodec codec = new DowningCodec("bench");
+    private final LeaseCodec codec = new LeaseCodec("bench");
     private final List<NodeId> members;
     private final NodeId self;
     private final SortedSet<NodeId> silent = new TreeSet<>();
@@ -113,7 +113,7 @@ final class LeaseTraffic {
             for (byte[] frame : frames) {
                 nowNanos += TICK_NANOS / (frames.size() + 1);
                 if (codec.isFromThisCluster(frame)) {
-                    DowningCodec.Packet packet = codec.decode(frame);
+                    LeaseCodec.Packet packet = codec.decode(frame);
                     perform(nowNanos, downing.receive(nowNanos, packet.from(), packet.message()));
                 }
             }
@@ -131,7 +131,7 @@ final class LeaseTraffic {
         for (DowningOutput output : outputs) {
             if (output instanceof DowningOutput.Send send) {
                 recipients.add(send.to());
-                sentFrames.add(codec.encode(new DowningCodec.Packet(self, send.message())));
+                sentFrames.add(codec.encode(new LeaseCodec.Packet(self, send.message())));
             } else if (output instanceof DowningOutput.WriteRecord write
                     && write.next().voters().equals(record.voters())) {
                 record = write.next();
@@ -160,7 +160,7 @@ final class LeaseTraffic {
                         .toList();
                 LeaseMessage vote = new LeaseMessage.Vote(
                         renewal.number(), LeaseMessage.Grant.GRANTED, remaining, record.revision());
-                votes.add(codec.encode(new DowningCodec.Packet(voter, vote)));
+                votes.add(codec.encode(new LeaseCodec.Packet(voter, vote)));
             }
         }
         sentFrames.clear();
@@ -180,7 +180,7 @@ final class LeaseTraffic {
             boolean isRecipient = distance <= size / 2 + size / MARGIN_DIVISOR + 1;
             if (isRecipient && !silent.contains(members.get(index))) {
                 LeaseMessage renewal = new LeaseMessage.Renew(number, List.of(), record.revision());
-                frames.add(codec.encode(new DowningCodec.Packet(members.get(index), renewal)));
+                frames.add(codec.encode(new LeaseCodec.Packet(members.get(index), renewal)));
             }
         }
     }

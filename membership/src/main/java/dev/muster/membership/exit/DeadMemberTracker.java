@@ -1,0 +1,160 @@
+package dev.muster.membership.exit;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Census;
+import java.util.Collection;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Tracks which members are proven dead, and schedules the probes that supply the proof. A member is dead if its
+ * supervisor or its file lock shows that its process has exited, or if its port refuses a connection that the operator
+ * has declared direct. Weaker evidence goes to {@link ExitHints}. Not thread safe.
+ */
+public final class DeadMemberTracker {
+    /**
+     * After a connection to a member closes, its port is probed this many times as often as usual, for
+     * {@link #FAST_PROBE_INTERVALS} probe intervals.
+     */
+    private static final int FAST_PROBE_FACTOR = 5;
+
+    private static final int FAST_PROBE_INTERVALS = 2;
+
+    private final long intervalNanos;
+    private final SortedMap<NodeId, ProbeResult> lastProbes = new TreeMap<>();
+    /**
+     * Members whose port is being probed. A probe may be queued behind others, and a second probe of the same port
+     * would only lengthen the queue.
+     */
+    private final SortedSet<NodeId> probesInFlight = new TreeSet<>();
+
+    private final SortedSet<NodeId> reportedExited = new TreeSet<>();
+    private final SortedSet<NodeId> outlived = new TreeSet<>();
+    private final SortedMap<NodeId, Long> connectionClosedNanos = new TreeMap<>();
+
+    private record ProbeResult(long completedNanos, PortStatus portStatus) {}
+
+    /**
+     * Creates a tracker that allows the next probe of a port {@code intervalNanos} after the previous one completed.
+     */
+    public DeadMemberTracker(long intervalNanos) {
+        this.intervalNanos = intervalNanos;
+    }
+
+    /**
+     * Returns whether the port of {@code node} is due for a probe. If so, the probe is marked as in flight and the
+     * caller must perform it.
+     */
+    public boolean startProbeIfDue(long nowNanos, NodeId node) {
+        ProbeResult lastProbe = lastProbes.get(node);
+        long delayNanos = connectionClosedNanos.containsKey(node) ? intervalNanos / FAST_PROBE_FACTOR : intervalNanos;
+        boolean isDue = lastProbe == null || nowNanos - lastProbe.completedNanos() >= delayNanos;
+        return isDue && probesInFlight.add(node);
+    }
+
+    public void onProbeResult(long nowNanos, NodeId node, PortStatus portStatus) {
+        probesInFlight.remove(node);
+        lastProbes.put(node, new ProbeResult(nowNanos, portStatus));
+    }
+
+    /**
+     * Records that a connection to {@code node} has closed, as happens when its process exits. The port may accept
+     * connections for a moment longer, so it is probed more often for a while.
+     */
+    public void onConnectionClosed(long nowNanos, NodeId node) {
+        connectionClosedNanos.put(node, nowNanos);
+    }
+
+    /** Returns the members whose connection closed recently enough for fast probing, and forgets the others. */
+    public SortedSet<NodeId> recentlyDisconnected(long nowNanos) {
+        connectionClosedNanos
+                .values()
+                .removeIf(closedNanos -> nowNanos - closedNanos >= FAST_PROBE_INTERVALS * intervalNanos);
+        return new TreeSet<>(connectionClosedNanos.keySet());
+    }
+
+    /**
+     * Discards the probe result for {@code node}. The node has sent a message, so any refusal came from something else,
+     * such as a firewall.
+     */
+    public void onRenewalReceived(NodeId node) {
+        lastProbes.remove(node);
+        probesInFlight.remove(node);
+    }
+
+    public void markExitReported(NodeId node) {
+        reportedExited.add(node);
+    }
+
+    public boolean isExitReported(NodeId node) {
+        return reportedExited.contains(node);
+    }
+
+    public boolean isDead(NodeId node) {
+        ProbeResult lastProbe = lastProbes.get(node);
+        return reportedExited.contains(node)
+                || (lastProbe != null && lastProbe.portStatus() == PortStatus.REFUSED_DIRECTLY);
+    }
+
+    /** Returns the members that are proven dead and have not been downed yet. */
+    public SortedSet<NodeId> findDeadMembers(Census census) {
+        SortedSet<NodeId> dead = findDeadNodes();
+        dead.removeIf(node -> !census.isIn(node));
+        return dead;
+    }
+
+    private SortedSet<NodeId> findDeadNodes() {
+        SortedSet<NodeId> dead = new TreeSet<>(reportedExited);
+        lastProbes.forEach((node, lastProbe) -> {
+            if (lastProbe.portStatus() == PortStatus.REFUSED_DIRECTLY) {
+                dead.add(node);
+            }
+        });
+        return dead;
+    }
+
+    /** Updates {@link #outlived()}. A member stays in that set after the lease expires, for as long as it is dead. */
+    public void updateOutlived(boolean hasLease) {
+        outlived.removeIf(node -> !isDead(node));
+        if (hasLease) {
+            outlived.addAll(findDeadNodes());
+        }
+    }
+
+    /**
+     * Returns the members that were proven dead at a time when this node held a lease. A fenced node holds no lease, so
+     * these members did not fence this node before they died.
+     */
+    public SortedSet<NodeId> outlived() {
+        return outlived;
+    }
+
+    /** Empties {@link #outlived()}, because the lease on which it was based may have expired unnoticed. */
+    public void forgetOutlived() {
+        outlived.clear();
+    }
+
+    public void retainMembers(Collection<NodeId> members) {
+        lastProbes.keySet().retainAll(members);
+        probesInFlight.retainAll(members);
+        reportedExited.retainAll(members);
+        outlived.retainAll(members);
+        connectionClosedNanos.keySet().retainAll(members);
+    }
+
+    /** The result of trying to connect to a member's port. */
+    public enum PortStatus {
+        /** The connection was refused, either by the member's host or by something in between. */
+        REFUSED,
+        /** A connection that the operator has declared direct was refused, which proves that the process has exited. */
+        REFUSED_DIRECTLY,
+        /** The connection was accepted. */
+        OPEN,
+        /**
+         * The attempt failed in another way, such as a timeout or an unreachable host or network. This proves nothing.
+         */
+        INCONCLUSIVE
+    }
+}

@@ -1,0 +1,251 @@
+package dev.muster.membership.resolver;
+
+import com.typesafe.config.Config;
+import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.NodeId;
+import dev.muster.membership.Subscription;
+import dev.muster.membership.downing.Decision;
+import dev.muster.membership.downing.DecisionHistory;
+import dev.muster.membership.downing.ShardRegions;
+import dev.muster.membership.downing.Standing;
+import dev.muster.membership.exit.NodeFileLocks;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.ClusterRecordClient;
+import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.NodeThreads;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Exposes the lease state and the downing decisions of one actor system to other components, and forwards their reports
+ * to {@link DowningActor}. Thread safe: only that actor writes the state, and any thread may read it.
+ */
+public final class DowningExtension implements Extension {
+    private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
+
+    /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
+    private final NodeThreads threads;
+
+    private final Executor callbackExecutor;
+
+    private final NodeFileLocks fileLocks;
+    private final ShardRegions regions;
+    private final boolean isLeaseRequired;
+    private volatile long leaseExpiryNanos = System.nanoTime();
+    private volatile long removedLeaseExpiryNanos = leaseExpiryNanos;
+    private volatile long lockExpiryNanos = leaseExpiryNanos;
+    private volatile boolean hasUnleasedActors;
+    private volatile boolean hasClusterRecord;
+    private volatile Set<NodeId> leaselessPeers = Set.of();
+    private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
+    private final DecisionHistory decisions = new DecisionHistory();
+    private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
+    /** Completes when the listeners have been notified of all decisions so far. */
+    private CompletableFuture<Void> lastNotification = CompletableFuture.completedFuture(null);
+
+    private volatile @Nullable ActorRef actor;
+
+    DowningExtension(ExtendedActorSystem system) {
+        this.threads = NodeThreads.of(system);
+        this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
+        Config config = system.settings().config();
+        this.fileLocks = NodeFileLocks.of(config);
+        this.regions = ShardRegions.of(system);
+        this.isLeaseRequired =
+                ResolverProvider.isConfiguredProvider(config) && !config.getBoolean(DowningConfig.DRY_RUN_KEY);
+        if (!isLeaseRequired) {
+            firstLease.complete(null);
+        }
+    }
+
+    public static DowningExtension get(ActorSystem system) {
+        return DowningExtensionId.INSTANCE.get(system);
+    }
+
+    /** Returns whether this node needs a lease to act. It does not in a dry run or with another downing provider. */
+    public boolean isLeaseRequired() {
+        return isLeaseRequired;
+    }
+
+    /** Returns whether this node holds a valid lease or needs none. */
+    public boolean mayAct() {
+        return !isLeaseRequired || leaseExpiryNanos - System.nanoTime() > 0;
+    }
+
+    /** Returns whether this node may act and no other cluster can have replaced its own. */
+    public boolean mayHoldLocks() {
+        return !isLeaseRequired || lockExpiryNanos - System.nanoTime() > 0;
+    }
+
+    public boolean hasClusterRecord() {
+        return hasClusterRecord;
+    }
+
+    /** Replaces the set of other nodes that advertise that they have no lease. */
+    public void setLeaselessPeers(Set<NodeId> peers) {
+        leaselessPeers = peers;
+    }
+
+    Set<NodeId> leaselessPeers() {
+        return leaselessPeers;
+    }
+
+    void setHasClusterRecord(boolean hasRecord) {
+        hasClusterRecord = hasRecord;
+    }
+
+    public NodeFileLocks fileLocks() {
+        return fileLocks;
+    }
+
+    /** Returns how long this node may continue to act, which is practically unlimited if it needs no lease. */
+    public Duration remainingLeaseTime() {
+        return isLeaseRequired
+                ? Duration.ofNanos(Math.max(0, leaseExpiryNanos - System.nanoTime()))
+                : Duration.ofNanos(Long.MAX_VALUE);
+    }
+
+    /**
+     * Returns a stage that completes when this node first obtains a lease. Each caller's stage completes in a separate
+     * task, so one caller's callbacks cannot delay another's.
+     */
+    public CompletionStage<Void> whenFirstLeaseGranted() {
+        return firstLease.isDone()
+                ? firstLease.minimalCompletionStage()
+                : firstLease.thenRunAsync(() -> {}, callbackExecutor);
+    }
+
+    /** Returns a stage that completes when no member removed so far can still hold a lease. */
+    public CompletionStage<Void> whenRemovedMembersFenced() {
+        long remainingNanos = removedLeaseExpiryNanos - System.nanoTime();
+        return remainingNanos <= 0
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.runAsync(
+                        () -> {}, threads.delayed(Duration.ofNanos(remainingNanos), callbackExecutor));
+    }
+
+    /**
+     * Reports, on behalf of a supervisor, that the process of {@code node} has exited. Has no effect if Muster is not
+     * the downing provider.
+     */
+    public void reportProcessExit(NodeId node) {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(new DowningActor.ProcessExited(node), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Lets a node with {@link Standing#STARTING_ROLE} become a voter and obtain a lease. Call this after the node has
+     * joined. Has no effect if Muster is not the downing provider.
+     */
+    public void reportStartFinished() {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(new DowningActor.StartFinished(), ActorRef.noSender());
+        }
+    }
+
+    /**
+     * Supplies the id of this node's cluster, the client for its cluster record, and the last record that the caller
+     * has seen.
+     */
+    public void attachRecordStore(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord) {
+        ActorRef current = actor;
+        if (current != null) {
+            current.tell(
+                    new DowningActor.RecordStoreAttached(clusterId, recordClient, knownRecord), ActorRef.noSender());
+        }
+    }
+
+    /** Returns this node's most recent decisions, oldest first. */
+    public List<Decision> decisions() {
+        synchronized (decisions) {
+            return decisions.decisions();
+        }
+    }
+
+    /** Registers {@code listener} for all future decisions. It is called in order, on a thread that it may block. */
+    public Subscription addDecisionListener(Consumer<Decision> listener) {
+        listeners.add(listener);
+        return () -> listeners.remove(listener);
+    }
+
+    /**
+     * Stores the decision and notifies the listeners asynchronously. Listeners are user code, so a slow or failing one
+     * must delay nothing but the other listeners.
+     */
+    void publishDecision(Decision decision) {
+        synchronized (decisions) {
+            decisions.add(decision);
+        }
+        List<Consumer<Decision>> current = List.copyOf(listeners);
+        lastNotification = lastNotification.thenRunAsync(
+                () -> current.stream()
+                        .filter(listeners::contains)
+                        .forEach(listener -> notifyListener(listener, decision)),
+                callbackExecutor);
+    }
+
+    private static void notifyListener(Consumer<Decision> listener, Decision decision) {
+        try {
+            listener.accept(decision);
+        } catch (RuntimeException | Error thrown) {
+            LOG.error("A downing listener failed while handling the decision to down [{}]", decision.victims(), thrown);
+        }
+    }
+
+    void setActor(ActorRef downingActor) {
+        actor = downingActor;
+    }
+
+    void noteUnleasedActors() {
+        hasUnleasedActors = true;
+    }
+
+    boolean hasUnleasedActors() {
+        return hasUnleasedActors || regions.hasUnleasedRegion();
+    }
+
+    void setLockExpiry(long expiryNanos) {
+        lockExpiryNanos = expiryNanos;
+    }
+
+    void setLeaseExpiry(long expiryNanos) {
+        leaseExpiryNanos = expiryNanos;
+        if (!firstLease.isDone() && mayAct()) {
+            firstLease.complete(null);
+        }
+    }
+
+    void extendRemovedLeaseExpiry(long expiryNanos) {
+        if (expiryNanos - removedLeaseExpiryNanos > 0) {
+            removedLeaseExpiryNanos = expiryNanos;
+        }
+    }
+
+    /** Identifies the {@link DowningExtension} in Pekko's extension registry. */
+    static final class DowningExtensionId extends AbstractExtensionId<DowningExtension> {
+        static final DowningExtensionId INSTANCE = new DowningExtensionId();
+
+        private DowningExtensionId() {}
+
+        @Override
+        public DowningExtension createExtension(ExtendedActorSystem system) {
+            return new DowningExtension(system);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package dev.muster.membership.resolver;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
+import dev.muster.membership.exit.LivenessConnection;
+import dev.muster.membership.exit.NodeFileLocks;
+import dev.muster.membership.exit.PortProber;
+import dev.muster.membership.resolver.DowningActor.Command;
+import dev.muster.membership.resolver.DowningActor.ConnectionClosed;
+import dev.muster.membership.resolver.DowningActor.PortProbed;
+import dev.muster.membership.resolver.DowningActor.ProcessExited;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * Detects the exit of other members' processes through the operating system, using file locks, port probes and liveness
+ * connections, and sends the results to {@link DowningActor}. Not thread safe; that actor owns it.
+ */
+final class MemberExitWatcher {
+    private final ActorContext<Command> context;
+    private final Executor blockingExecutor;
+    private final Map<NodeId, ActorRef> livenessConnections = new HashMap<>();
+    private final NodeFileLocks fileLocks;
+    private final Set<NodeId> knownMembers = new HashSet<>();
+
+    MemberExitWatcher(ActorContext<Command> context, NodeFileLocks fileLocks, Executor blockingExecutor) {
+        this.fileLocks = fileLocks;
+        this.context = context;
+        this.blockingExecutor = blockingExecutor;
+    }
+
+    /** Checks whether each new member holds a file lock on this machine, and forgets removed members. */
+    void onMembersChanged(Set<NodeId> members) {
+        knownMembers.stream().filter(node -> !members.contains(node)).forEach(fileLocks::forget);
+        knownMembers.retainAll(members);
+        for (NodeId node : members) {
+            if (knownMembers.add(node)) {
+                blockingExecutor.execute(() -> fileLocks.check(node));
+            }
+        }
+    }
+
+    /** Keeps a liveness connection to each of {@code targets} and closes all others. */
+    void updateLivenessConnections(Set<NodeId> targets) {
+        livenessConnections.entrySet().removeIf(connection -> {
+            boolean isObsolete = !targets.contains(connection.getKey());
+            if (isObsolete) {
+                Adapter.stop(context, connection.getValue());
+            }
+            return isObsolete;
+        });
+        for (NodeId node : targets) {
+            livenessConnections.computeIfAbsent(node, target -> {
+                ActorRef self = Adapter.toClassic(context.getSelf());
+                return Adapter.actorOf(
+                        context,
+                        LivenessConnection.props(
+                                target, () -> self.tell(new ConnectionClosed(target), ActorRef.noSender())));
+            });
+        }
+    }
+
+    /**
+     * Checks asynchronously whether {@code node} has exited. A refused connection counts as proof only if
+     * {@code isDirect}, and never while the node holds its file lock.
+     */
+    void startProbe(NodeId node, boolean isDirect) {
+        context.pipeToSelf(
+                CompletableFuture.supplyAsync(() -> checkLockThenPort(node, isDirect), blockingExecutor),
+                (result, failure) -> failure == null ? result : new PortProbed(node, PortStatus.INCONCLUSIVE));
+    }
+
+    /** Blocks, so it must not run on the actor's thread. */
+    private Command checkLockThenPort(NodeId node, boolean isDirect) {
+        NodeFileLocks.ProcessState state = fileLocks.check(node);
+        if (state == NodeFileLocks.ProcessState.EXITED) {
+            return new ProcessExited(node);
+        }
+        PortStatus portStatus = PortProber.probe(node, PortProber.TIMEOUT_MILLIS);
+        boolean isProof = portStatus == PortStatus.REFUSED && isDirect && state != NodeFileLocks.ProcessState.RUNNING;
+        return new PortProbed(node, isProof ? PortStatus.REFUSED_DIRECTLY : portStatus);
+    }
+}
