@@ -1,11 +1,10 @@
 package dev.muster.membership.downing;
 
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
 /**
@@ -15,12 +14,8 @@ import org.apache.pekko.actor.Extension;
  * lacks the coordinator's role, that manager never starts, but the region still hosts actors. Thread safe.
  */
 public final class ShardRegions implements Extension {
-    private static final AbstractExtensionId<ShardRegions> ID = new AbstractExtensionId<>() {
-        @Override
-        public ShardRegions createExtension(ExtendedActorSystem system) {
-            return new ShardRegions();
-        }
-    };
+    private static final PerSystemExtensionId<ShardRegions> ID =
+            new PerSystemExtensionId<>(system -> new ShardRegions());
 
     private final Set<String> leaseCheckedTypes = ConcurrentHashMap.newKeySet();
     private volatile Supplier<Set<String>> hostedTypes = Set::of;

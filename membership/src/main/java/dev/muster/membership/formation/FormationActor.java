@@ -29,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -45,6 +44,7 @@ import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberLeft;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Runs the {@link FormationProtocol} state machine. This actor looks up contact points, passes the results to the state
@@ -157,12 +157,10 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                     isolation = changed.isolation();
                     return reportPeers();
                 })
-                .onMessage(
-                        ClusterEventReceived.class,
-                        clusterEventReceived -> onClusterEvent(clusterEventReceived.event()))
+                .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(LookupSucceeded.class, lookupSucceeded -> onLookupSucceeded(lookupSucceeded.result()))
                 .onMessage(LookupFailed.class, lookupFailed -> finishLookup(lookupFailed.reason()))
-                .onMessage(AdmissionGranted.class, admissionGranted -> onAdmissionGranted(admissionGranted))
+                .onMessage(AdmissionGranted.class, granted -> onAdmissionGranted(granted.join()))
                 .onMessage(AdmissionDenied.class, this::onAdmissionDenied)
                 .onMessage(
                         PredecessorChecked.class,
@@ -172,8 +170,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 .onMessage(RecordReceived.class, recordReceived -> onRecordReceived(recordReceived.snapshot()))
                 .onMessage(
                         RecordRequestFailed.class,
-                        recordRequestFailed ->
-                                execute(protocol.onRecordFailure(nowNanos(), recordRequestFailed.reason())))
+                        failed -> execute(protocol.onRecordFailure(nowNanos(), failed.reason())))
                 .onMessageEquals(Timer.TICK, () -> execute(protocol.tick(nowNanos())))
                 .onMessageEquals(Timer.LEASE, this::onLeaseTimer)
                 .onMessageEquals(Timer.ASK, this::startLookup)
@@ -245,9 +242,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         if (!problem.equals(dependencies.status().discoveryProblem())) {
             dependencies.status().setDiscoveryProblem(problem);
             if (problem.isEmpty()) {
-                OneLineLogger.of(getContext()).info("Contact point discovery has recovered");
+                log().info("Contact point discovery has recovered");
             } else {
-                OneLineLogger.of(getContext()).warn("Problem with contact point discovery: {}", problem);
+                log().warn("Problem with contact point discovery: {}", problem);
             }
         }
         return this;
@@ -336,7 +333,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     @Override
     public void formCluster(FormationOutput.Form output) {
-        OneLineLogger.of(getContext()).info("Forming new cluster [{}]", Long.toHexString(output.clusterId()));
+        log().info("Forming new cluster [{}]", Long.toHexString(output.clusterId()));
         join = null;
         dependencies.cluster().join(dependencies.cluster().selfAddress());
     }
@@ -361,19 +358,18 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         }
     }
 
-    private Behavior<Command> onAdmissionGranted(AdmissionGranted admissionGranted) {
-        if (admissionGranted.join().equals(join)) {
-            List<Address> addresses = admissionGranted.join().members().stream()
-                    .map(dependencies.transport()::addressOf)
-                    .toList();
-            OneLineLogger.of(getContext())
-                    .info(
+    private Behavior<Command> onAdmissionGranted(FormationOutput.Join granted) {
+        if (granted.equals(join)) {
+            List<NodeId> nodes = granted.members();
+            log().info(
                             "Joining cluster [{}] through {}",
-                            Long.toHexString(admissionGranted.join().clusterId()),
-                            admissionGranted.join().members().stream()
-                                    .map(NodeId::address)
-                                    .toList());
-            dependencies.cluster().joinSeedNodes(addresses);
+                            Long.toHexString(granted.clusterId()),
+                            nodes.stream().map(NodeId::address).toList());
+            dependencies
+                    .cluster()
+                    .joinSeedNodes(nodes.stream()
+                            .map(dependencies.transport()::addressOf)
+                            .toList());
         }
         return this;
     }
@@ -382,8 +378,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         if (denied.failure().getCause() instanceof StrangerException found) {
             return execute(protocol.onStrangersFound(nowNanos(), found.strangers()));
         }
-        OneLineLogger.of(getContext())
-                .warn(
+        log().warn(
                         "This node does not join the cluster because the admission check failed: {}",
                         describeFailure(denied.failure()));
         return this;
@@ -409,7 +404,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     @Override
     public void dissolve(FormationOutput.Dissolve output) {
-        OneLineLogger.of(getContext()).warn("This node {}", output.reason());
+        log().warn("This node {}", output.reason());
         dependencies.status().markDissolved(output.reason());
         dependencies.cluster().down(dependencies.cluster().selfAddress());
     }
@@ -429,8 +424,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
      * waits that are not worth logging.
      */
     private Behavior<Command> logStatus() {
-        OneLineLogger.of(getContext())
-                .info("This node {}", dependencies.status().statusText());
+        log().info("This node {}", dependencies.status().statusText());
         return this;
     }
 
@@ -484,6 +478,10 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         dependencies.status().setRecord(lastRecord);
         search.addRecordedVoters(nowNanos(), lastRecord.voters(), peers.keySet());
         return execute(protocol.onRecordReceived(nowNanos(), snapshot.record(), snapshot.evidence()));
+    }
+
+    private Logger log() {
+        return OneLineLogger.of(getContext());
     }
 
     private static long nowNanos() {

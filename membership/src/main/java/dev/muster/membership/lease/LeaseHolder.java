@@ -72,12 +72,8 @@ public final class LeaseHolder {
         }
     }
 
-    /**
-     * Stops counting {@code node} in past memberships, because it cannot have taken part in a decision to down this
-     * node.
-     */
-    public void exemptFromPastQuorums(NodeId node) {
-        jointQuorum.exemptFromPastQuorums(node);
+    public JointQuorum jointQuorum() {
+        return jointQuorum;
     }
 
     /**
@@ -97,16 +93,6 @@ public final class LeaseHolder {
             }
         }
         return isChanged;
-    }
-
-    /** Records that {@code node} has quarantined this node and will never grant it a lease again. */
-    public void onQuarantinedBy(NodeId node) {
-        jointQuorum.onQuarantinedBy(node);
-    }
-
-    /** Returns whether {@code side} is a joint quorum, as defined by {@link JointQuorum}. */
-    public boolean isQuorum(SortedSet<NodeId> side) {
-        return jointQuorum.isQuorum(side);
     }
 
     public void onRenewalSent(long nowNanos, long renewalNumber) {
@@ -227,11 +213,6 @@ public final class LeaseHolder {
 
     public void onUnleasedActorsStarted() {
         selfDowningTimer.onUnleasedActorsStarted();
-    }
-
-    /** Returns whether the remaining members could still form the joint quorum. */
-    public boolean canRegainLease() {
-        return !jointQuorum.isQuorumImpossible();
     }
 
     public void dropLease(long nowNanos) {
@@ -425,7 +406,7 @@ public final class LeaseHolder {
      * may since have been replaced by members that never saw the decision. If the remaining members cannot form the
      * joint quorum, this node must down itself. Not thread safe.
      */
-    static final class JointQuorum {
+    public static final class JointQuorum {
         /** The number of membership changes that this node tolerates without a lease before it downs itself. */
         private static final int MAX_PAST_MEMBERSHIPS = 32;
 
@@ -472,7 +453,8 @@ public final class LeaseHolder {
             });
         }
 
-        void onQuarantinedBy(NodeId node) {
+        /** Records that {@code node} has quarantined this node and will never grant it a lease again. */
+        public void onQuarantinedBy(NodeId node) {
             quarantinedBy.add(node);
         }
 
@@ -485,7 +467,7 @@ public final class LeaseHolder {
          * Stops counting {@code node} in past memberships. It left gracefully, or died while this node held a lease, so
          * it cannot have taken part in a decision to down this node.
          */
-        void exemptFromPastQuorums(NodeId node) {
+        public void exemptFromPastQuorums(NodeId node) {
             exemptMembers.add(node);
         }
 
@@ -509,7 +491,7 @@ public final class LeaseHolder {
             exemptMembers.clear();
         }
 
-        boolean isQuorum(SortedSet<NodeId> side) {
+        public boolean isQuorum(SortedSet<NodeId> side) {
             return isCurrentQuorum(side)
                     && pastMemberships.stream().allMatch(membership -> isPastQuorum(membership, side));
         }
@@ -553,7 +535,7 @@ public final class LeaseHolder {
          * Returns whether this node can never obtain a lease again, because the members that still accept its messages
          * are not a quorum of some past membership, or because the membership has changed too often.
          */
-        boolean isQuorumImpossible() {
+        public boolean isQuorumImpossible() {
             SortedSet<NodeId> remaining = membersNotQuarantiningSelf();
             return pastMemberships.size() > MAX_PAST_MEMBERSHIPS
                     || pastMemberships.stream().anyMatch(membership -> !isPastQuorum(membership, remaining));

@@ -103,7 +103,7 @@ public final class RenewalScheduler {
             selected.add(
                     ring.get(Math.floorMod(renewalNumber % 2 == 0 ? selfIndex + step : selfIndex - step, ring.size())));
         }
-        return holder.isQuorum(selected) ? selected : members;
+        return holder.jointQuorum().isQuorum(selected) ? selected : members;
     }
 
     /**

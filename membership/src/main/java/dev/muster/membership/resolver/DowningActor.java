@@ -6,7 +6,6 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Voter;
-import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.lease.LeaseCodec;
 import dev.muster.membership.lease.SuspendDetector;
 import dev.muster.membership.log.OneLineLogger;
@@ -15,6 +14,7 @@ import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.swim.SwimOutput;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
@@ -41,6 +41,7 @@ import org.apache.pekko.cluster.ClusterEvent.ClusterShuttingDown$;
 import org.apache.pekko.coordination.lease.javadsl.Lease;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Runs {@link DowningStateMachine}. The actor passes it events from Pekko, SWIM and the store, and performs its
@@ -61,32 +62,18 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     record ClusterEventReceived(ClusterDomainEvent event) implements Command {}
 
-    record SwimOutputReceived(dev.muster.membership.swim.SwimOutput output) implements Command {}
+    record SwimOutputReceived(SwimOutput output) implements Command {}
 
-    /** A supervisor or a file lock shows that the process of {@code node} has exited. */
-    record ProcessExited(NodeId node) implements Command {}
+    /** An input that only has to be passed to the state machine. */
+    non-sealed interface Input extends Command {
+        List<DowningOutput> applyTo(DowningStateMachine downing, long nowNanos);
+    }
 
     /** Supplies the id of this node's cluster and access to the store that keeps the cluster record. */
     record RecordStoreAttached(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord)
             implements Command {}
 
     private record StoreReplied(ClusterRecord storedRecord, boolean isOtherClusterActive) implements Command {}
-
-    record PortProbed(NodeId node, PortStatus portStatus) implements Command {}
-
-    record ConnectionClosed(NodeId node) implements Command {}
-
-    private record Quarantined(NodeId quarantiningMember) implements Command {}
-
-    private enum AsyncResult implements Command {
-        STORE_FAILED,
-        NO_STORE_ACCESS,
-        EXTERNAL_LEASE_ACQUIRED,
-        EXTERNAL_LEASE_DENIED
-    }
-
-    /** The node has finished starting, and may become a voter. */
-    record StartFinished() implements Command {}
 
     private enum Timer implements Command {
         TICK,
@@ -142,8 +129,8 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 Timer.TICK,
                 Collections.min(List.of(setup.settings().lease().dividedBy(TICKS_PER_LEASE), MAX_TICK_INTERVAL)));
         ActorRef quarantineAdapter = Adapter.toClassic(context.messageAdapter(
-                ThisActorSystemQuarantinedEvent.class,
-                event -> new Quarantined(MembershipView.toNodeId(event.remoteAddress()))));
+                ThisActorSystemQuarantinedEvent.class, event -> (Input) (machine, nowNanos) ->
+                        machine.onQuarantined(nowNanos, MembershipView.toNodeId(event.remoteAddress()))));
         Adapter.toClassic(context.getSystem())
                 .eventStream()
                 .subscribe(quarantineAdapter, ThisActorSystemQuarantinedEvent.class);
@@ -160,19 +147,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                 .onMessage(FrameReceived.class, received -> onFrame(received.frame()))
                 .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(SwimOutputReceived.class, received -> onSwimOutput(received.output()))
-                .onMessage(
-                        ProcessExited.class,
-                        exited -> perform(downing.onProcessExitReported(nowNanos(), exited.node())))
-                .onMessage(
-                        PortProbed.class,
-                        probed -> perform(downing.onPortProbed(nowNanos(), probed.node(), probed.portStatus())))
-                .onMessage(
-                        Quarantined.class,
-                        quarantined -> perform(downing.onQuarantined(nowNanos(), quarantined.quarantiningMember())))
-                .onMessage(
-                        ConnectionClosed.class,
-                        closed -> perform(downing.onConnectionClosed(nowNanos(), closed.node())))
-                .onMessage(StartFinished.class, finished -> perform(downing.onStartFinished(nowNanos())))
+                .onMessage(Input.class, input -> perform(input.applyTo(downing, nowNanos())))
                 .onMessage(RecordStoreAttached.class, this::onRecordStoreAttached)
                 .onMessage(StoreReplied.class, reply -> {
                     if (reply.isOtherClusterActive()) {
@@ -180,15 +155,9 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
                     }
                     return onStoreReply(reply.storedRecord());
                 })
-                .onMessageEquals(AsyncResult.STORE_FAILED, () -> perform(downing.onStoreFailure(nowNanos())))
-                .onMessageEquals(AsyncResult.NO_STORE_ACCESS, () -> perform(downing.onNoStoreAccess(nowNanos())))
                 .onMessageEquals(Timer.TICK, this::onTick)
                 .onMessageEquals(Timer.ASK_STORE, this::readRecord)
                 .onMessageEquals(Timer.ACQUIRE, this::acquireExternalLease)
-                .onMessageEquals(
-                        AsyncResult.EXTERNAL_LEASE_ACQUIRED, () -> perform(downing.onExternalLeaseAcquired(nowNanos())))
-                .onMessageEquals(
-                        AsyncResult.EXTERNAL_LEASE_DENIED, () -> perform(downing.onExternalLeaseDenied(nowNanos())))
                 .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
@@ -204,9 +173,8 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
         }
         if (suspendDetector.wasSuspended(nowNanos(), System.currentTimeMillis(), nowNanos())) {
-            OneLineLogger.of(getContext())
-                    .warn("Dropped this node's lease because the machine was suspended or its wall clock "
-                            + "jumped forward; requesting a new lease");
+            log().warn("Dropped this node's lease because the machine was suspended or its wall clock "
+                    + "jumped forward; requesting a new lease");
             return perform(downing.onMachineSuspended(nowNanos()));
         }
         downing.setLeaselessPeers(setup.extension().leaselessPeers());
@@ -220,11 +188,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         }
         wasUnconfirmed = !wasUnconfirmed;
         if (wasUnconfirmed) {
-            OneLineLogger.of(getContext())
-                    .warn("Locks and leaders on this node are suspended until a member can read the cluster record. "
-                            + "Check that the store is reachable.");
+            log().warn("Locks and leaders on this node are suspended until a member can read the cluster record. "
+                    + "Check that the store is reachable.");
         } else {
-            OneLineLogger.of(getContext()).info("The cluster record is confirmed, so locks and leaders resume");
+            log().info("The cluster record is confirmed, so locks and leaders resume");
         }
     }
 
@@ -253,7 +220,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         return this;
     }
 
-    private Behavior<Command> onSwimOutput(dev.muster.membership.swim.SwimOutput output) {
+    private Behavior<Command> onSwimOutput(SwimOutput output) {
         viewBuilder.apply(output);
         return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
     }
@@ -297,19 +264,17 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onLeaseAcquired(DowningOutput.LeaseAcquired output) {
-        OneLineLogger.of(getContext()).info("This node acquired a lease and can serve requests");
+        log().info("This node acquired a lease and can serve requests");
     }
 
     @Override
     public void onLeaseLost(DowningOutput.LeaseLost output) {
         if (output.missingGrantors().isEmpty()) {
-            OneLineLogger.of(getContext())
-                    .warn("This node lost its lease and has stopped serving until the cluster record in the store is "
-                            + "confirmed. Check that the store is reachable, and whether this node was paused.");
+            log().warn("This node lost its lease and has stopped serving until the cluster record in the store is "
+                    + "confirmed. Check that the store is reachable, and whether this node was paused.");
             return;
         }
-        OneLineLogger.of(getContext())
-                .warn(
+        log().warn(
                         "This node lost its lease and has stopped serving because the members {} did not "
                                 + "grant a renewal in time. Check those members, the network, and whether this node was paused.",
                         output.missingGrantors());
@@ -320,9 +285,8 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         if (setup.isDryRun()) {
             return;
         }
-        OneLineLogger.of(getContext())
-                .warn(
-                        "[{}] was removed while it may still hold a lease; delaying its replacement " + "by [{}] ms",
+        log().warn(
+                        "[{}] was removed while it may still hold a lease; delaying its replacement by [{}] ms",
                         output.node(),
                         Duration.ofNanos(output.expiryNanos() - nowNanos()).toMillis());
         setup.extension().extendRemovedLeaseExpiry(output.expiryNanos());
@@ -353,7 +317,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     private Behavior<Command> acquireExternalLease() {
         getContext().pipeToSelf(requireExternalLease().acquire(), (isHeld, failure) -> {
             boolean isAcquired = failure == null && Boolean.TRUE.equals(isHeld);
-            return isAcquired ? AsyncResult.EXTERNAL_LEASE_ACQUIRED : AsyncResult.EXTERNAL_LEASE_DENIED;
+            Input result = isAcquired
+                    ? DowningStateMachine::onExternalLeaseAcquired
+                    : DowningStateMachine::onExternalLeaseDenied;
+            return result;
         });
         return this;
     }
@@ -404,10 +371,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         getContext().pipeToSelf(checked, (reply, failure) -> reply != null ? reply : classifyFailure(failure));
     }
 
-    private static AsyncResult classifyFailure(Throwable failure) {
+    private static Input classifyFailure(Throwable failure) {
         boolean hasNoAccess =
                 failure instanceof NoStoreAccessException || failure.getCause() instanceof NoStoreAccessException;
-        return hasNoAccess ? AsyncResult.NO_STORE_ACCESS : AsyncResult.STORE_FAILED;
+        return hasNoAccess ? DowningStateMachine::onNoStoreAccess : DowningStateMachine::onStoreFailure;
     }
 
     private Behavior<Command> onStoreReply(ClusterRecord storedRecord) {
@@ -417,17 +384,15 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return this;
         }
         if (storedRecord.revision() < lastStoredRecord.revision()) {
-            OneLineLogger.of(getContext())
-                    .warn("The store returned an older cluster record than before, probably "
-                            + "because it was restored from a backup. Restart all nodes; until then, "
-                            + "joining nodes cannot obtain a lease.");
+            log().warn("The store returned an older cluster record than before, probably "
+                    + "because it was restored from a backup. Restart all nodes; until then, "
+                    + "joining nodes cannot obtain a lease.");
         }
         lastStoredRecord = storedRecord;
         perform(downing.onStoreReply(nowNanos(), storedRecord));
         if (downing.isBlockedByOtherCluster() && !hasLoggedOtherCluster) {
             hasLoggedOtherCluster = true;
-            OneLineLogger.of(getContext())
-                    .warn(
+            log().warn(
                             "This node cannot serve while the store records another cluster, at {}. That cluster is "
                                     + "replaced if it is dead. To join it instead, list its hosts in muster.seeds.",
                             storedRecord.voters());
@@ -459,6 +424,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             throw new AssertionError("no store is attached for the cluster record");
         }
         return recordStore;
+    }
+
+    private Logger log() {
+        return OneLineLogger.of(getContext());
     }
 
     private static long nowNanos() {

@@ -8,7 +8,7 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.lease.LeaseGrantor;
-import dev.muster.membership.lease.LeaseHolder;
+import dev.muster.membership.lease.LeaseHolder.JointQuorum;
 import dev.muster.membership.lease.LeaseMessage.Claim;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.PlantedFaults;
@@ -31,7 +31,7 @@ final class DowningDecisions {
     private final NodeId self;
     private final DeadMemberTracker deadMembers;
     private final ClaimTracker claimTracker;
-    private final LeaseHolder holder;
+    private final JointQuorum quorum;
     private final LeaseGrantor grantor;
     private final PlantedFaults faults;
     private final List<Decision> pending = new ArrayList<>();
@@ -43,13 +43,13 @@ final class DowningDecisions {
             NodeId self,
             DeadMemberTracker deadMembers,
             ClaimTracker claimTracker,
-            LeaseHolder holder,
+            JointQuorum quorum,
             LeaseGrantor grantor,
             PlantedFaults faults) {
         this.self = self;
         this.deadMembers = deadMembers;
         this.claimTracker = claimTracker;
-        this.holder = holder;
+        this.quorum = quorum;
         this.grantor = grantor;
         this.faults = faults;
     }
@@ -76,7 +76,7 @@ final class DowningDecisions {
      */
     private boolean isLeaseProvenExpired(long nowNanos, NodeId node) {
         return grantor.remainingLeaseNanos(nowNanos, node) == 0
-                && holder.isQuorum(votersConfirmingExpiry(nowNanos, node));
+                && quorum.isQuorum(votersConfirmingExpiry(nowNanos, node));
     }
 
     /**
@@ -130,7 +130,7 @@ final class DowningDecisions {
     }
 
     private boolean isAcknowledgedByQuorum(long nowNanos, Decision decision) {
-        return decision.victims().stream().allMatch(node -> holder.isQuorum(votersConfirmingExpiry(nowNanos, node)))
+        return decision.victims().stream().allMatch(node -> quorum.isQuorum(votersConfirmingExpiry(nowNanos, node)))
                 || (decision.ground() == Decision.Ground.CRASH && faults.disables(DowningRule.QUORUM_FOR_THE_DEAD));
     }
 
@@ -184,7 +184,7 @@ final class DowningDecisions {
         }
         // An exiting member has long ceased to count toward a decision, whether or not it became unreachable later.
         if (voter.phase() == Phase.EXITING) {
-            holder.exemptFromPastQuorums(node);
+            quorum.exemptFromPastQuorums(node);
         }
     }
 
@@ -196,7 +196,7 @@ final class DowningDecisions {
     boolean needsEviction(SortedSet<NodeId> survivors) {
         SortedSet<NodeId> fenced = claimTracker.membersFencedByOthers(survivors);
         fenced.addAll(grantor.fencedMembers());
-        return Collections.disjoint(survivors, fenced) && !holder.isQuorum(survivors);
+        return Collections.disjoint(survivors, fenced) && !quorum.isQuorum(survivors);
     }
 
     /** Returns the victims of this node's pending and executed decisions, all of which it declares fenced. */

@@ -13,6 +13,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecordClient;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +22,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -35,10 +35,10 @@ import org.slf4j.Logger;
  */
 public final class DowningExtension implements Extension {
     private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
+    private static final PerSystemExtensionId<DowningExtension> ID = new PerSystemExtensionId<>(DowningExtension::new);
 
-    /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
     private final NodeThreads threads;
-
+    /** Runs callbacks, which may block, so that they cannot delay the lease renewals of {@link DowningActor}. */
     private final Executor callbackExecutor;
 
     private final NodeFileLocks fileLocks;
@@ -72,7 +72,7 @@ public final class DowningExtension implements Extension {
     }
 
     public static DowningExtension get(ActorSystem system) {
-        return DowningExtensionId.INSTANCE.get(system);
+        return ID.get(system);
     }
 
     /** Returns whether this node needs a lease to act. It does not in a dry run or with another downing provider. */
@@ -142,10 +142,7 @@ public final class DowningExtension implements Extension {
      * the downing provider.
      */
     public void reportProcessExit(NodeId node) {
-        ActorRef current = actor;
-        if (current != null) {
-            current.tell(new DowningActor.ProcessExited(node), ActorRef.noSender());
-        }
+        tell((DowningActor.Input) (downing, nowNanos) -> downing.onProcessExitReported(nowNanos, node));
     }
 
     /**
@@ -153,10 +150,7 @@ public final class DowningExtension implements Extension {
      * joined. Has no effect if Muster is not the downing provider.
      */
     public void reportStartFinished() {
-        ActorRef current = actor;
-        if (current != null) {
-            current.tell(new DowningActor.StartFinished(), ActorRef.noSender());
-        }
+        tell((DowningActor.Input) DowningStateMachine::onStartFinished);
     }
 
     /**
@@ -164,10 +158,13 @@ public final class DowningExtension implements Extension {
      * has seen.
      */
     public void attachRecordStore(long clusterId, ClusterRecordClient recordClient, ClusterRecord knownRecord) {
+        tell(new DowningActor.RecordStoreAttached(clusterId, recordClient, knownRecord));
+    }
+
+    private void tell(DowningActor.Command command) {
         ActorRef current = actor;
         if (current != null) {
-            current.tell(
-                    new DowningActor.RecordStoreAttached(clusterId, recordClient, knownRecord), ActorRef.noSender());
+            current.tell(command, ActorRef.noSender());
         }
     }
 
@@ -234,18 +231,6 @@ public final class DowningExtension implements Extension {
     void extendRemovedLeaseExpiry(long expiryNanos) {
         if (expiryNanos - removedLeaseExpiryNanos > 0) {
             removedLeaseExpiryNanos = expiryNanos;
-        }
-    }
-
-    /** Identifies the {@link DowningExtension} in Pekko's extension registry. */
-    static final class DowningExtensionId extends AbstractExtensionId<DowningExtension> {
-        static final DowningExtensionId INSTANCE = new DowningExtensionId();
-
-        private DowningExtensionId() {}
-
-        @Override
-        public DowningExtension createExtension(ExtendedActorSystem system) {
-            return new DowningExtension(system);
         }
     }
 }

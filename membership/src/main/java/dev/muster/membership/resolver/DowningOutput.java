@@ -15,42 +15,50 @@ import java.util.TreeSet;
  */
 public sealed interface DowningOutput {
     /** Calls the method of {@code handler} that matches this output's type. */
-    void dispatchTo(Handler handler);
+    default void dispatchTo(Handler handler) {
+        if (this instanceof Send output) {
+            handler.onSend(output);
+        } else if (this instanceof ProbePort output) {
+            handler.onProbePort(output);
+        } else if (this instanceof LeaseExpiryChanged output) {
+            handler.onLeaseExpiryChanged(output);
+        } else if (this instanceof LeaseAcquired output) {
+            handler.onLeaseAcquired(output);
+        } else if (this instanceof LeaseLost output) {
+            handler.onLeaseLost(output);
+        } else if (this instanceof RemovedUnfenced output) {
+            handler.onRemovedUnfenced(output);
+        } else if (this instanceof Fenced output) {
+            handler.onFenced(output);
+        } else if (this instanceof Down output) {
+            handler.onDown(output);
+        } else if (this instanceof AcquireExternalLease output) {
+            handler.onAcquireExternalLease(output);
+        } else if (this instanceof ReadRecord output) {
+            handler.onReadRecord(output);
+        } else if (this instanceof WriteRecord output) {
+            handler.onWriteRecord(output);
+        } else if (this instanceof ReleaseExternalLease output) {
+            handler.onReleaseExternalLease(output);
+        } else {
+            throw new AssertionError("unhandled " + this);
+        }
+    }
 
     /** Sends a message to another member. Delivery is not guaranteed. */
-    record Send(NodeId to, LeaseMessage message) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onSend(this);
-        }
-    }
+    record Send(NodeId to, LeaseMessage message) implements DowningOutput {}
 
     /** Probes the port of {@code node}. The result must be reported back to the state machine. */
-    record ProbePort(NodeId node) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onProbePort(this);
-        }
-    }
+    record ProbePort(NodeId node) implements DowningOutput {}
 
     /**
      * Sets the time on the monotonic clock until which this node may act. It replaces the previous expiry, even if that
      * was later.
      */
-    record LeaseExpiryChanged(long expiryNanos) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onLeaseExpiryChanged(this);
-        }
-    }
+    record LeaseExpiryChanged(long expiryNanos) implements DowningOutput {}
 
     /** Signals that this node has obtained a lease after being without one. */
-    record LeaseAcquired() implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onLeaseAcquired(this);
-        }
-    }
+    record LeaseAcquired() implements DowningOutput {}
 
     /**
      * Signals that this node's lease has expired because the listed members did not grant a renewal. It is logged so
@@ -60,74 +68,34 @@ public sealed interface DowningOutput {
         public LeaseLost {
             missingGrantors = Collections.unmodifiableSortedSet(new TreeSet<>(missingGrantors));
         }
-
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onLeaseLost(this);
-        }
     }
 
     /**
      * Signals that a removed member may still act until {@code expiryNanos}, so nothing that it hosted may start
      * elsewhere before then. A later output of this type does not cancel an earlier one.
      */
-    record RemovedUnfenced(NodeId node, long expiryNanos) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onRemovedUnfenced(this);
-        }
-    }
+    record RemovedUnfenced(NodeId node, long expiryNanos) implements DowningOutput {}
 
     /**
      * Signals that {@code node} can no longer act and is being downed, so the failure detector need not wait for it to
      * time out.
      */
-    record Fenced(NodeId node) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onFenced(this);
-        }
-    }
+    record Fenced(NodeId node) implements DowningOutput {}
 
     /** Downs the victims of {@code decision} in Pekko Cluster. */
-    record Down(Decision decision) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onDown(this);
-        }
-    }
+    record Down(Decision decision) implements DowningOutput {}
 
     /** Acquires the external lease after {@code delay}. The result must be reported back to the state machine. */
-    record AcquireExternalLease(Duration delay) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onAcquireExternalLease(this);
-        }
-    }
+    record AcquireExternalLease(Duration delay) implements DowningOutput {}
 
     /** Reads the cluster record from the store. */
-    record ReadRecord() implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onReadRecord(this);
-        }
-    }
+    record ReadRecord() implements DowningOutput {}
 
     /** Replaces the cluster record in the store by compare-and-set. */
-    record WriteRecord(ClusterRecord next) implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onWriteRecord(this);
-        }
-    }
+    record WriteRecord(ClusterRecord next) implements DowningOutput {}
 
     /** Releases the external lease. */
-    record ReleaseExternalLease() implements DowningOutput {
-        @Override
-        public void dispatchTo(Handler handler) {
-            handler.onReleaseExternalLease(this);
-        }
-    }
+    record ReleaseExternalLease() implements DowningOutput {}
 
     /** Has one method per output type, so that an implementation that misses a type does not compile. */
     interface Handler {

@@ -136,7 +136,7 @@ public final class DowningStateMachine {
         this.candidates = new DowningCandidates(self, settings, faults, nowNanos);
         this.leaseless = new LeaselessMembers(settings.lease().toNanos());
         this.externalLease = new ExternalLease(settings.strategy());
-        this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder, grantor, faults);
+        this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder.jointQuorum(), grantor, faults);
         this.judgement = Judgement.of(picture, settings.strategy());
         this.publishedExpiryNanos = nowNanos;
         this.renewalNumber = renewalBase(self);
@@ -347,7 +347,7 @@ public final class DowningStateMachine {
      * That member will never accept messages from this node again.
      */
     public List<DowningOutput> onQuarantined(long nowNanos, NodeId quarantiningMember) {
-        holder.onQuarantinedBy(quarantiningMember);
+        holder.jointQuorum().onQuarantinedBy(quarantiningMember);
         return advance(nowNanos, new ArrayList<>());
     }
 
@@ -514,7 +514,7 @@ public final class DowningStateMachine {
             }
             // A node that is about to down itself must not write, because its view may lack a decision to down a
             // member.
-            if (holder.hasLease(nowNanos) || holder.canRegainLease()) {
+            if (holder.hasLease(nowNanos) || !holder.jointQuorum().isQuorumImpossible()) {
                 recordUpdater.syncRecord(nowNanos, picture.census(), holder.hasLease(nowNanos), new Sink(outputs));
             }
             decideReadyClaims(nowNanos, outputs);

@@ -6,9 +6,7 @@ import dev.muster.membership.exit.LivenessConnection;
 import dev.muster.membership.exit.NodeFileLocks;
 import dev.muster.membership.exit.PortProber;
 import dev.muster.membership.resolver.DowningActor.Command;
-import dev.muster.membership.resolver.DowningActor.ConnectionClosed;
-import dev.muster.membership.resolver.DowningActor.PortProbed;
-import dev.muster.membership.resolver.DowningActor.ProcessExited;
+import dev.muster.membership.resolver.DowningActor.Input;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -58,11 +56,10 @@ final class MemberExitWatcher {
         });
         for (NodeId node : targets) {
             livenessConnections.computeIfAbsent(node, target -> {
+                Input onClosed = (downing, nowNanos) -> downing.onConnectionClosed(nowNanos, target);
                 ActorRef self = Adapter.toClassic(context.getSelf());
                 return Adapter.actorOf(
-                        context,
-                        LivenessConnection.props(
-                                target, () -> self.tell(new ConnectionClosed(target), ActorRef.noSender())));
+                        context, LivenessConnection.props(target, () -> self.tell(onClosed, ActorRef.noSender())));
             });
         }
     }
@@ -74,17 +71,21 @@ final class MemberExitWatcher {
     void startProbe(NodeId node, boolean isDirect) {
         context.pipeToSelf(
                 CompletableFuture.supplyAsync(() -> checkLockThenPort(node, isDirect), blockingExecutor),
-                (result, failure) -> failure == null ? result : new PortProbed(node, PortStatus.INCONCLUSIVE));
+                (result, failure) -> failure == null ? result : probed(node, PortStatus.INCONCLUSIVE));
     }
 
     /** Blocks, so it must not run on the actor's thread. */
-    private Command checkLockThenPort(NodeId node, boolean isDirect) {
+    private Input checkLockThenPort(NodeId node, boolean isDirect) {
         NodeFileLocks.ProcessState state = fileLocks.check(node);
         if (state == NodeFileLocks.ProcessState.EXITED) {
-            return new ProcessExited(node);
+            return (downing, nowNanos) -> downing.onProcessExitReported(nowNanos, node);
         }
         PortStatus portStatus = PortProber.probe(node, PortProber.TIMEOUT_MILLIS);
         boolean isProof = portStatus == PortStatus.REFUSED && isDirect && state != NodeFileLocks.ProcessState.RUNNING;
-        return new PortProbed(node, isProof ? PortStatus.REFUSED_DIRECTLY : portStatus);
+        return probed(node, isProof ? PortStatus.REFUSED_DIRECTLY : portStatus);
+    }
+
+    private static Input probed(NodeId node, PortStatus status) {
+        return (downing, nowNanos) -> downing.onPortProbed(nowNanos, node, status);
     }
 }
