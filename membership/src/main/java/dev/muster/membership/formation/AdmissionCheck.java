@@ -90,7 +90,9 @@ final class AdmissionCheck {
     }
 
     private List<NodeId> answeringMembersOf(long clusterId) {
-        return view.membersOf(clusterId).stream().filter(view::checksAddresses).toList();
+        return view.membersOf(clusterId).stream()
+                .filter(member -> view.advertises(member, AdvertisedState::checksAddresses))
+                .toList();
     }
 
     /** Returns the live members of a cluster that have not replied to this node. */
@@ -104,7 +106,7 @@ final class AdmissionCheck {
         if (mustReachAll
                 && reply.queryNanos() != 0
                 && nowNanos - reply.queryNanos() >= maxRoundTripNanos
-                && view.hasLease(from)) {
+                && view.advertises(from, peer -> peer.lease() == AdvertisedState.LeaseStatus.VALID)) {
             return;
         }
         memberCounts.put(from, reply.memberCount());

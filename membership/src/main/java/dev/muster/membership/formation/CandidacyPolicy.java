@@ -157,8 +157,8 @@ final class CandidacyPolicy {
     }
 
     private String describeVisibleNodes() {
-        return view.peerCount() == 0
+        return view.peers().isEmpty()
                 ? "it sees no other node"
-                : "it sees " + view.peerCount() + " other nodes, none of which is a cluster member";
+                : "it sees " + view.peers().size() + " other nodes, none of which is a cluster member";
     }
 }

@@ -63,14 +63,11 @@ public final class FormationLauncher {
             throw new IllegalArgumentException("discovery through the store needs the cluster record, which only the "
                     + "downing strategy keep-majority without a role keeps; use that strategy, or another method");
         }
+        DowningExtension downing = DowningExtension.get(system);
         ClusterRecordClient recordClient = store == null || maxLeaseDuration == null
                 ? null
                 : new ClusterRecordClient(
-                        store.witness(),
-                        self,
-                        DowningExtension.get(system).fileLocks(),
-                        blockingExecutor,
-                        NodeThreads.of(system));
+                        store.witness(), self, downing.fileLocks(), blockingExecutor, NodeThreads.of(system));
         SelfAliasDiscovery aliasDiscovery = new SelfAliasDiscovery(
                 settings.source() instanceof ContactSource.Store
                         ? createStoreDiscovery(self, store, swim, status)
@@ -78,6 +75,8 @@ public final class FormationLauncher {
                 self.contactPoint(),
                 SelfAliasDiscovery.readBindAddress(
                         self.contactPoint(), system.settings().config()));
+        boolean isLeaseEnforced = downing.isLeaseRequired()
+                && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced();
         FormationContext context = new FormationContext(
                 self,
                 System.nanoTime(),
@@ -85,10 +84,7 @@ public final class FormationLauncher {
                 settings,
                 maxLeaseDuration,
                 store == null ? 0 : store.id(),
-                DowningExtension.get(system).isLeaseRequired()
-                        && DowningConfig.of(system.settings().config())
-                                .settings()
-                                .isLeaseEnforced(),
+                isLeaseEnforced,
                 PlantedFaults.NONE);
         FormationActor.Dependencies dependencies = new FormationActor.Dependencies(
                 self,
@@ -98,7 +94,7 @@ public final class FormationLauncher {
                 new ControlTransport(system, ACTOR_NAME),
                 swim,
                 Cluster.get(system),
-                DowningExtension.get(system),
+                downing,
                 aliasDiscovery,
                 new ContactPointSearch(self.contactPoint(), aliasDiscovery, swim::setContactPoints),
                 blockingExecutor,

@@ -4,7 +4,7 @@ import dev.muster.membership.NodeId;
 
 /**
  * The messages that nodes exchange to form a cluster. Each one carries the id of the attempt it belongs to, a partly
- * random number that becomes the cluster id if the attempt succeeds.
+ * random number that becomes the cluster id if the attempt succeeds. {@link FormationCodec} validates them.
  */
 public sealed interface FormationMessage {
     /** Returns the id of the attempt, which is never 0. */
@@ -17,26 +17,14 @@ public sealed interface FormationMessage {
      *     delayed request from an earlier attempt
      * @param initialNodes the candidate's {@code initialNodes} setting; nodes with a different value reject the request
      */
-    record VoteRequest(long attemptId, int ordinal, int initialNodes) implements FormationMessage {
-        public VoteRequest {
-            requireValidAttemptId(attemptId);
-            if (ordinal < 1) {
-                throw new IllegalArgumentException("ordinal must be at least 1, was " + ordinal);
-            }
-            FormationSettings.requireValidInitialNodes(initialNodes);
-        }
-    }
+    record VoteRequest(long attemptId, int ordinal, int initialNodes) implements FormationMessage {}
 
     /**
      * A vote for the candidate.
      *
      * @param maturity the maturity of the voter, which determines whether the vote counts toward a quorum
      */
-    record Vote(long attemptId, Maturity maturity) implements FormationMessage {
-        public Vote {
-            requireValidAttemptId(attemptId);
-        }
-    }
+    record Vote(long attemptId, Maturity maturity) implements FormationMessage {}
 
     /**
      * Whether a node has been running long enough that any vote cast at its address before a restart no longer matters.
@@ -58,11 +46,7 @@ public sealed interface FormationMessage {
      * @param relatedNode the candidate that the sender has voted for, or a cluster member that it sees; the sender
      *     itself if neither applies
      */
-    record Rejection(long attemptId, RejectionReason reason, NodeId relatedNode) implements FormationMessage {
-        public Rejection {
-            requireValidAttemptId(attemptId);
-        }
-    }
+    record Rejection(long attemptId, RejectionReason reason, NodeId relatedNode) implements FormationMessage {}
 
     /** The reason why a node rejects a vote request. */
     enum RejectionReason {
@@ -77,30 +61,18 @@ public sealed interface FormationMessage {
     }
 
     /** Releases a voter from its vote. The candidate has not formed a cluster in this attempt and never will. */
-    record Release(long attemptId) implements FormationMessage {
-        public Release {
-            requireValidAttemptId(attemptId);
-        }
-    }
+    record Release(long attemptId) implements FormationMessage {}
 
     /**
      * Invites a voter to join the still unconfirmed cluster that the candidate has formed. The cluster id is the
      * attempt id.
      */
-    record Invite(long attemptId) implements FormationMessage {
-        public Invite {
-            requireValidAttemptId(attemptId);
-        }
-    }
+    record Invite(long attemptId) implements FormationMessage {}
 
     /**
      * Notifies a voter that the new cluster has reached the required number of members and has passed its probation.
      */
-    record Confirm(long attemptId) implements FormationMessage {
-        public Confirm {
-            requireValidAttemptId(attemptId);
-        }
-    }
+    record Confirm(long attemptId) implements FormationMessage {}
 
     /**
      * Asks a member whether an earlier node at the sender's address is still a member. The id is the cluster's.
@@ -121,10 +93,4 @@ public sealed interface FormationMessage {
 
     /** Reports that the sender has proof of the exit of {@code node}, a member of the cluster with this id. */
     record ExitProof(long attemptId, NodeId node) implements FormationMessage {}
-
-    private static void requireValidAttemptId(long attemptId) {
-        if (attemptId == 0) {
-            throw new IllegalArgumentException("attempt must not be 0");
-        }
-    }
 }

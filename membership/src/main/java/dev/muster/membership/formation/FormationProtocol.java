@@ -329,7 +329,7 @@ public final class FormationProtocol {
         recordedCluster.readRecordIfDue(nowNanos, outputs); // The cluster may be replaced meanwhile.
         boolean isRequested = target.clusterId() == clusterId
                 && target.isConfirmed()
-                && target.joinNodes().stream().anyMatch(view::isConfirmedMember);
+                && target.joinNodes().stream().anyMatch(node -> view.advertises(node, AdvertisedState::isMember));
         if (admissionCheck.checkOrAsk(nowNanos, clusterId, outputs) && !isRequested) {
             requestJoin(new TargetCluster(clusterId, view.joinNodesOf(clusterId), true), outputs);
         }
@@ -415,7 +415,7 @@ public final class FormationProtocol {
     }
 
     private void advanceInvitee(long nowNanos, List<FormationOutput> outputs) {
-        if (view.hasVisibleMemberOf(target.clusterId())) {
+        if (!view.membersOf(target.clusterId()).isEmpty()) {
             markTargetConfirmed();
         } else if (nowNanos - voter.invitationDeadlineNanos() >= 0) {
             Ruling ruling =

@@ -45,7 +45,9 @@ public record FormationSettings(
      *     {@code attemptTimeout}
      */
     public FormationSettings {
-        requireValidInitialNodes(initialNodes);
+        if (initialNodes < 1 || initialNodes > MOST_INITIAL_NODES) {
+            throw new IllegalArgumentException("initialNodes must be between 1 and 1000, was " + initialNodes);
+        }
         requirePositive("attemptTimeout", attemptTimeout);
         requirePositive("discoveryInterval", discoveryInterval);
         if (stableFor.isNegative()) {
@@ -135,12 +137,6 @@ public record FormationSettings(
      */
     Duration youngPeriod() {
         return confirmWithin.multipliedBy(3).dividedBy(2);
-    }
-
-    static void requireValidInitialNodes(int initialNodes) {
-        if (initialNodes < 1 || initialNodes > MOST_INITIAL_NODES) {
-            throw new IllegalArgumentException("initialNodes must be between 1 and 1000, was " + initialNodes);
-        }
     }
 
     private static void requirePositive(String name, Duration value) {

@@ -3,9 +3,9 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterIds;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -13,6 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
 /**
  * A node's view of its surroundings during formation: the discovered contact points, the live peers with their
@@ -103,21 +104,14 @@ final class FormationView {
 
     /** Returns whether every contact point is the address of one of the given nodes. */
     boolean areAllContactsCoveredBy(SortedSet<NodeId> nodes) {
-        SortedSet<ContactPoint> missing = new TreeSet<>(contacts);
-        nodes.forEach(node -> missing.remove(node.contactPoint()));
-        return missing.isEmpty();
+        return contactsWithout(nodes).isEmpty();
     }
 
     /** Returns the live contact points, other than this node, that advertise the given kind of state. */
     List<NodeId> liveContactPeersOfKind(AdvertisedState.Kind kind) {
-        List<NodeId> found = new ArrayList<>();
-        for (NodeId node : liveContacts) {
-            AdvertisedState advertisedState = peers.get(node);
-            if (advertisedState != null && advertisedState.kind() == kind) {
-                found.add(node);
-            }
-        }
-        return found;
+        return liveContacts.stream()
+                .filter(node -> advertises(node, peer -> peer.kind() == kind))
+                .toList();
     }
 
     /**
@@ -135,15 +129,14 @@ final class FormationView {
     }
 
     /** Returns the contact points at which no live node is visible. */
-    List<ContactPoint> missingContacts() {
-        SortedSet<ContactPoint> missing = new TreeSet<>(contacts);
-        liveContacts.forEach(node -> missing.remove(node.contactPoint()));
-        return List.copyOf(missing);
+    SortedSet<ContactPoint> missingContacts() {
+        return contactsWithout(liveContacts);
     }
 
-    /** Returns the number of live peers, whether or not they are contact points. */
-    int peerCount() {
-        return peers.size();
+    private SortedSet<ContactPoint> contactsWithout(SortedSet<NodeId> nodes) {
+        SortedSet<ContactPoint> missing = new TreeSet<>(contacts);
+        nodes.forEach(node -> missing.remove(node.contactPoint()));
+        return missing;
     }
 
     /** Returns the number of visible members of each confirmed cluster by cluster id, oldest cluster first. */
@@ -193,11 +186,6 @@ final class FormationView {
                 .findFirst();
     }
 
-    /** Returns whether a peer advertises that it is a member of the given confirmed cluster. */
-    boolean hasVisibleMemberOf(long clusterId) {
-        return peers.values().stream().anyMatch(advertisedState -> advertisedState.isMemberOf(clusterId));
-    }
-
     /**
      * Returns the id of the cluster that {@code members} belong to. This is {@code expectedClusterId}, unless the
      * visible members advertise only other ids. That can happen if a node of another cluster took over the address
@@ -216,15 +204,10 @@ final class FormationView {
                 : advertisedIds.first();
     }
 
-    /** Returns whether {@code node} is a live peer that advertises membership in a confirmed cluster. */
-    boolean isConfirmedMember(NodeId node) {
-        AdvertisedState advertisedState = peers.get(node);
-        return advertisedState != null && advertisedState.isMember();
-    }
-
-    boolean checksAddresses(NodeId node) {
-        AdvertisedState advertisedState = peers.get(node);
-        return advertisedState != null && advertisedState.checksAddresses();
+    /** Returns whether {@code node} is a live peer whose state passes the test. */
+    boolean advertises(NodeId node, Predicate<AdvertisedState> test) {
+        AdvertisedState state = peers.get(node);
+        return state != null && test.test(state);
     }
 
     boolean hasPeerOfEarlierRelease() {
@@ -242,13 +225,10 @@ final class FormationView {
 
     /** Returns all visible members of a confirmed cluster, in address order. */
     List<NodeId> membersOf(long clusterId) {
-        List<NodeId> members = new ArrayList<>();
-        peers.forEach((node, advertisedState) -> {
-            if (advertisedState.isMemberOf(clusterId)) {
-                members.add(node);
-            }
-        });
-        return members;
+        return peers.entrySet().stream()
+                .filter(peer -> peer.getValue().isMemberOf(clusterId))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Returns a visible member of any confirmed cluster, or {@code fallback} if there is none. */
@@ -259,11 +239,5 @@ final class FormationView {
             }
         }
         return fallback;
-    }
-
-    /** Returns whether a live peer advertises that it has a lease. */
-    boolean hasLease(NodeId peer) {
-        AdvertisedState state = peers.get(peer);
-        return state != null && state.lease() == AdvertisedState.LeaseStatus.VALID;
     }
 }

@@ -77,7 +77,7 @@ final class RecordedClusterTracker {
     void onRecordReceived(long nowNanos, ClusterRecord record, VoterEvidence nextEvidence) {
         lastRecord = record;
         lastClusterId = record.clusterId();
-        if (nextEvidence.hasRecordExpired() || !(isOwnAttempt(record) || isUnjoinedFirstCluster(record))) {
+        if (nextEvidence.hasRecordExpired() || !(isOwnAttempt() || isUnjoinedFirstCluster(record))) {
             int minCount = context.disables(FormationRule.RESTART_ANY_SIZE) ? 0 : 1;
             previousVoterCount = Math.max(minCount, record.voters().size());
         }
@@ -183,7 +183,7 @@ final class RecordedClusterTracker {
         if (record == null) {
             return;
         }
-        if (isOwnAttempt(record)) {
+        if (isOwnAttempt()) {
             possiblyLiveVoters = Collections.emptySortedSet();
             isReplaceableImmediately = true;
             return;
@@ -232,11 +232,7 @@ final class RecordedClusterTracker {
      * Returns whether the record holds one of this node's own attempts, in which case no other node can form a cluster.
      */
     boolean isOwnAttempt() {
-        return lastRecord != null && isOwnAttempt(lastRecord);
-    }
-
-    private boolean isOwnAttempt(ClusterRecord record) {
-        return ownClusterIds.contains(record.clusterId());
+        return lastRecord != null && ownClusterIds.contains(lastRecord.clusterId());
     }
 
     /** Returns whether the cluster is the one that this node last found in the record, or no record is kept. */

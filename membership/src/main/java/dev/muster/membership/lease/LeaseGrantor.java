@@ -129,8 +129,11 @@ public final class LeaseGrantor {
      */
     public void onDeathConfirmed(
             long nowNanos, NodeId node, Collection<NodeId> inheritedVictims, LeaseOutputs outputs) {
-        renewalsClaimingDead(node)
-                .forEach((from, renewal) -> sendVote(nowNanos, from, renewal, inheritedVictims, outputs));
+        new TreeMap<>(claimsByClaimant).forEach((from, claims) -> {
+            if (claims.renewal().claims().contains(new Claim(node, Claim.Kind.DEAD))) {
+                sendVote(nowNanos, from, claims.renewal(), inheritedVictims, outputs);
+            }
+        });
     }
 
     /**
@@ -234,17 +237,6 @@ public final class LeaseGrantor {
     private SortedMap<NodeId, Claim.Kind> acceptedClaimsFrom(NodeId claimant) {
         AcceptedClaims previous = claimsByClaimant.get(claimant);
         return previous == null ? Collections.emptySortedMap() : previous.kinds();
-    }
-
-    /** Returns, by sender, the latest renewals that claim {@code node} as dead. */
-    private SortedMap<NodeId, LeaseMessage.Renew> renewalsClaimingDead(NodeId node) {
-        SortedMap<NodeId, LeaseMessage.Renew> renewals = new TreeMap<>();
-        claimsByClaimant.forEach((claimant, claims) -> {
-            if (claims.renewal().claims().contains(new Claim(node, Claim.Kind.DEAD))) {
-                renewals.put(claimant, claims.renewal());
-            }
-        });
-        return renewals;
     }
 
     /** Returns whether this node has made or accepted a claim on {@code node}, and so must not grant it a lease. */

@@ -1,5 +1,7 @@
 package dev.muster.membership.resolver;
 
+import static dev.muster.membership.resolver.ResolverProvider.PROVIDER_KEY;
+
 import com.typesafe.config.Config;
 import dev.muster.membership.downing.SharedDowningKeys;
 import java.util.List;
@@ -20,7 +22,6 @@ import scala.jdk.javaapi.CollectionConverters;
  * Muster on their class path.
  */
 public final class DowningCheck extends JoinConfigCompatChecker {
-    private static final String PROVIDER_KEY = ResolverProvider.PROVIDER_KEY;
 
     private static final List<String> KEYS = Stream.concat(Stream.of(PROVIDER_KEY), SharedDowningKeys.KEYS.stream())
             .toList();
