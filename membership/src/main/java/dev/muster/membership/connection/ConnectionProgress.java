@@ -91,6 +91,13 @@ public final class ConnectionProgress {
      *     in a serializer
      */
     public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady) {
+        Action action = decide(sent, latestAcknowledged, maxBytes, areNodesReady);
+        assert requests <= stalledTicks : requests + " requests in " + stalledTicks + " ticks";
+        assert action == Action.NONE || action == Action.REPLACE || sent != settled : "a request after " + settled;
+        return action;
+    }
+
+    private Action decide(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady) {
         if (latestAcknowledged != acknowledged) {
             acknowledged = latestAcknowledged;
             restartWait(acknowledged - settled > 0 ? acknowledged : settled);

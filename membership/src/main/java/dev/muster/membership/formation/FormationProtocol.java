@@ -284,7 +284,29 @@ public final class FormationProtocol {
         }
         reportState(nowNanos, outputs);
         nextTickNanos = computeNextTickNanos(nowNanos);
+        assertInvariants(nowNanos);
         return outputs;
+    }
+
+    private void assertInvariants(long nowNanos) {
+        boolean isCandidate = stage == FormationStage.ATTEMPTING || stage == FormationStage.FOUNDING;
+        boolean isOnProbation = stage == FormationStage.FOUNDING || stage == FormationStage.INVITED;
+        assert isCandidate == candidate.hasAttempt() || stage == FormationStage.MEMBER
+                : "attempt and stage disagree in " + this;
+        assert !(isCandidate && isBoundByVote()) : "a candidate has voted for another in " + this;
+        assert stage != FormationStage.INVITED
+                        || voter.hasVotedFor(target.joinNodes().get(0), target.clusterId())
+                : "invited without a vote in " + this;
+        assert !stage.hasCluster() || target.isConfirmed() != isOnProbation
+                : "confirmation and stage disagree in " + this;
+        assert stage.hasCluster() || stage == FormationStage.OUT || members.isEmpty()
+                : "an unnoticed member in " + this;
+        assert nextTickNanos - nowNanos > 0 : "the next tick is not in the future in " + this;
+    }
+
+    @Override
+    public String toString() {
+        return "formation of " + context.self() + ": " + stage + ", " + target + ", members " + members;
     }
 
     /** A member without a store advertises that of its cluster, so that strangers do not join through it. */

@@ -44,6 +44,7 @@ final class RecordedClusterTracker {
     private boolean isChallengeConclusive;
     private boolean haveAllExited;
     private boolean showsLife;
+    private boolean usesStoreDiscovery;
 
     private long allExitedSinceNanos;
     private boolean isRecordCopied;
@@ -178,7 +179,7 @@ final class RecordedClusterTracker {
 
     /** Recomputes which recorded voters are gone, and whether an unanswered challenge would be conclusive. */
     void updateGoneVoters(long nowNanos, FormationView view, Strangers strangers, ContactSource source) {
-
+        usesStoreDiscovery = source instanceof ContactSource.Store;
         ClusterRecord record = lastRecord;
         if (record == null) {
             return;
@@ -290,8 +291,7 @@ final class RecordedClusterTracker {
             return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
                     + "muster.host and muster.seeds. If it has crashed, close other programs that use the store and "
                     + "start again, or run: ./muster ctl cluster without";
-        } else if ((challenge.wasAnswered() || showsLife)
-                && context.settings().source() instanceof ContactSource.Store) {
+        } else if ((challenge.wasAnswered() || showsLife) && usesStoreDiscovery) {
             return "it is running at " + voters + ", and this node joins it as soon as one of those members answers. "
                     + "If this lasts, check that they and this node reach each other at their muster.host addresses, "
                     + "and have the same TLS settings";

@@ -523,12 +523,32 @@ public final class DowningStateMachine {
             holder.findSelfDowningReason(nowNanos, judgement, isWaitingForStore())
                     .ifPresent(ground -> downSelf(nowNanos, ground, List.of(self), outputs));
             externalLease.tick(nowNanos, !judgement.victims().isEmpty(), outputs);
+            assert areClaimsConsistent() : "inconsistent claims in " + this;
         }
         if (holder.expiryNanos() != publishedExpiryNanos) {
             publishedExpiryNanos = holder.expiryNanos();
             outputs.add(new DowningOutput.LeaseExpiryChanged(publishedExpiryNanos));
         }
+        assert !hasLease(nowNanos) || !hasDownedSelf : "a lease after downing itself in " + this;
+        assert !hasLease(nowNanos) || !recordUpdater.isBlockedByOtherCluster()
+                : "a lease beside a recorded cluster in " + this;
+        assert holder.expiryNanos() - nowNanos <= settings.lease().toNanos() : "a lease of over one period in " + this;
         return outputs;
+    }
+
+    /** A node never claims itself, is bound by its own claims as a voter, and announces every decision. */
+    private boolean areClaimsConsistent() {
+        SortedMap<NodeId, Claim.Kind> claims = claimTracker.claims();
+        return !claims.containsKey(self)
+                && claims.keySet().stream().allMatch(grantor::hasAcceptedClaimOn)
+                && (claims.size() == LeaseMessage.MAX_NODES
+                        || decisions.decidedVictims().stream().allMatch(node -> claims.get(node) == Claim.Kind.FENCED));
+    }
+
+    @Override
+    public String toString() {
+        return "downing of " + self + ": claims " + claimTracker.claims() + ", " + recordedVoters.record() + ", "
+                + picture;
     }
 
     /**

@@ -386,6 +386,12 @@ public final class Swim {
             state.emit(new SwimOutput.IsolationChanged(isolation));
         }
         nextTickNanos = computeNextTickNanos(nowNanos);
+        assert state.self.status() == Status.ALIVE : "a node must refute or stop, but is " + state.self;
+        assert state.table.find(self()) == null && state.table.findTombstone(self()) == null
+                : "the table has " + self();
+        assert reachableCount() >= 0 && reachableCount() <= state.table.size()
+                : reachableCount() + " reachable of " + collectionSizes();
+        assert state.peerCount() <= state.table.size() : "measurements of departed members in " + collectionSizes();
         return state.drainOutputs();
     }
 
