@@ -60,7 +60,7 @@ public final class FormationProtocol {
 
     private boolean isLeaving;
 
-    /** Creates the state machine of a node that has just started. It draws attempt ids and backoff from {@code random}. */
+    /** Creates the state machine of a node that has just started. Attempt ids and backoff are random. */
     public FormationProtocol(FormationContext context, RandomGenerator random) {
         this.context = context;
         this.view = new FormationView(context.self(), context.startNanos());

@@ -87,7 +87,7 @@ final class VoteArbiter implements Arbiter {
                 + "; restart the node to join the older cluster");
     }
 
-    /** Returns 0 if there is none that may hold a lease. A recorded cluster counts as older, because it never yields. */
+    /** Returns 0 if none may hold a lease. A recorded cluster counts as older, because it never yields. */
     private long findOlderCluster(long clusterId, SortedSet<NodeId> members) {
         long oldest = view.oldestActiveCluster(members);
         return view.findRecordedPeer(id -> usesRecord && id != clusterId)

@@ -21,7 +21,7 @@ enum DowningReason {
     INHERITED(Kind.UNREACHABLE, Late.CLAIMS, Turn.WAITS),
     /** The member has long had no lease, while this node had one. */
     LEASELESS(Kind.UNREACHABLE, Late.HOLDS_BACK, Turn.WAITS),
-    /** There is a hint of an exit, and the member has stopped renewing. This comes late, because voters may reject it. */
+    /** There is a hint of an exit, and renewals have stopped. This row ranks low, because voters may reject it. */
     PRESUMED_DEAD(Kind.DEAD, Late.HOLDS_BACK, Turn.WAITS),
     /** This node has evicted the member from the record, or may have. */
     EVICTED(Kind.UNREACHABLE, Late.CLAIMS, Turn.IGNORES);
