@@ -138,6 +138,19 @@ class ShardingLayersTest {
                 .isEmpty();
     }
 
+    /** A difference between inputs belongs in a method of {@code EntityInput} or {@code Turn}. */
+    @Test
+    void the_core_does_not_test_whether_an_input_is_a_request() {
+        Pattern classTest =
+                Pattern.compile("(instanceof\\s+|\\((?=\\w+\\)))(RequestDelivery|RequestInput|InternalInput)\\b");
+
+        assertThat(MainSource.ALL.stream()
+                        .filter(source -> source.name().startsWith("sharding.core."))
+                        .filter(source -> classTest.matcher(source.text()).find())
+                        .map(MainSource::name))
+                .isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "sharding.Entity, sharding.core.behavior.EntityBehavior",

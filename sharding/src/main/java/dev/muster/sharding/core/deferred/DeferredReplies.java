@@ -56,7 +56,7 @@ public final class DeferredReplies implements EntityFeature {
     @Override
     public void perform(BehaviorOutput output, Turn turn) {
         if (output instanceof BehaviorOutput.DeferReply deferral && turn instanceof RequestTurn request) {
-            RequestDelivery delivery = Objects.requireNonNull(request.request());
+            RequestDelivery delivery = request.delivery();
             if (delivery.key() == null) {
                 asks.add(deferral.replies(), delivery, request.requestType());
             } else {
@@ -98,8 +98,7 @@ public final class DeferredReplies implements EntityFeature {
         if (turn.effect() instanceof BehaviorOutput.Erase) {
             parked.requireErasable();
             FirstRun first = firstRun;
-            RequestDelivery request = turn.request();
-            if (first != null && request != null && first.message().equals(KeyedRequestId.of(request))) {
+            if (first != null && first.message().equals(turn.keyedId())) {
                 turn.whenStored(() -> first.replies().forEach(Runnable::run));
             }
         } else {
@@ -112,14 +111,14 @@ public final class DeferredReplies implements EntityFeature {
     public void onDiscarded(Turn turn) {
         if (turn instanceof RequestTurn request && request.needsConfirmation()) {
             firstRun = new FirstRun(
-                    Objects.requireNonNull(KeyedRequestId.of(Objects.requireNonNull(turn.request()))),
+                    Objects.requireNonNull(turn.keyedId()),
                     Stream.concat(asks.copyUnsentReplies(), parked.copyUnsentReplies())
                             .toList());
             asks.requeueUnsentReplies();
         } else {
             asks.returnUnsentReplies();
         }
-        parked.onEffectsDiscarded(turn.input());
+        parked.onEffectsDiscarded(turn);
     }
 
     @Override

@@ -180,7 +180,7 @@ final class ParkedRequests {
 
     /** Adds the replies that have been given to the write that the tracker has prepared. */
     void addRepliesTo(Turn turn, DeliveryTracker tracker) {
-        setRewritten(turn.input(), !(turn.effect() instanceof BehaviorOutput.StoreDeliveryState));
+        setRewritten(turn, !(turn.effect() instanceof BehaviorOutput.StoreDeliveryState));
         List<Parked> inWrite = new ArrayList<>();
         List<StoredReply> replies = new ArrayList<>();
         List<DeliveryEntry> messages = new ArrayList<>();
@@ -232,13 +232,13 @@ final class ParkedRequests {
     }
 
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
-    void onEffectsDiscarded(@Nullable Object input) {
-        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(input));
-        setRewritten(input, false);
+    void onEffectsDiscarded(Turn turn) {
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(turn));
+        setRewritten(turn, false);
     }
 
-    private void setRewritten(@Nullable Object input, boolean isRewritten) {
-        Object identity = requeued.isEmpty() ? null : identityOf(input);
+    private void setRewritten(Turn turn, boolean isRewritten) {
+        Object identity = requeued.isEmpty() ? null : identityOf(turn);
         requeued.forEach((parked, postponed) -> {
             if (identity != null && identity.equals(postponed)) {
                 parked.isRewritten = isRewritten;
@@ -246,10 +246,9 @@ final class ParkedRequests {
         });
     }
 
-    private static @Nullable Object identityOf(@Nullable Object input) {
-        return input instanceof RequestDelivery delivery && delivery.key() != null
-                ? KeyedRequestId.of(delivery)
-                : input;
+    private static @Nullable Object identityOf(Turn turn) {
+        KeyedRequestId id = turn.keyedId();
+        return id == null ? turn.input() : id;
     }
 
     /** Returns all requests to their senders for a retry, because the instance is stopping. */
@@ -406,9 +405,9 @@ final class ParkedRequests {
             send(failure);
         }
 
-        void requeue(@Nullable Object input) {
+        void requeue(Turn turn) {
             answered.remove(this);
-            requeued.put(this, identityOf(input));
+            requeued.put(this, identityOf(turn));
             isRewritten = false;
             requeuedNanos = mailbox.platform().nanoTime();
             queue.addKeyed(this);

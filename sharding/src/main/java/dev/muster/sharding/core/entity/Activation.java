@@ -9,8 +9,7 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
-import dev.muster.sharding.core.keyed.KeyedRequestId;
-import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.entity.EntityInput.Refusal;
 import dev.muster.sharding.core.lifecycle.Conditions;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Input.Control;
@@ -21,25 +20,22 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.request.ActivationTell;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Runs one entity on the node that owns it. It passes each message of the mailbox to the entity's {@link Lifecycle},
- * which makes all decisions, and performs the outputs. An activation is not an actor, which keeps it small: it runs on
- * the entity executor while it has messages, on one thread at a time.
+ * which decides when the entity starts, waits and stops, and performs the outputs. The {@link EntityInput} determines
+ * how it is queued, handled or refused. The activation itself only forms groups for a {@link Commit}, ignores results
+ * for earlier instances, and confirms evictions. It is not an actor, which keeps it small: it runs on the entity executor
+ * while it has messages, on one thread at a time.
  *
  * <p>An activation outlives the {@link EntityInstance} that holds the user's object. When a handler fails, the instance
  * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is inactive
@@ -72,7 +68,7 @@ public final class Activation extends EntityMailbox {
      *
      * @param onClosed is called when an activation's mailbox has closed
      */
-    public record Host(ShardContext shard, RequestAdmission admission, Consumer<Activation> onClosed) {}
+    public record Host(ShardContext shard, Consumer<Activation> onClosed) {}
 
     /** The message that fails the start of an instance whose node has no lease. */
     private record NoLease(EntityInstance instance) {}
@@ -84,13 +80,11 @@ public final class Activation extends EntityMailbox {
 
     /** Exceptions from user code do not reach this method, because the behavior catches them. */
     @Override
-    void receive(Object message) {
+    void receive(EntityInput input) {
         try {
-            releaseHeldTells(message);
-            if (message instanceof RecentOutcomes.Entry outcome) {
-                shard().recentOutcomes().onQueuePassed(outcome);
-            } else if (!(message instanceof RequestDelivery delivery && tryTakeWithoutHandler(delivery))) {
-                dispatch(message);
+            releaseHeldTells(input.message());
+            if (!input.tryEndOnArrival(this)) {
+                dispatch(input);
             }
             if (queueIfPresent() != null) {
                 drainQueue();
@@ -108,32 +102,6 @@ public final class Activation extends EntityMailbox {
         updateCharge();
     }
 
-    /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
-    private boolean tryTakeWithoutHandler(RequestDelivery delivery) {
-        onRequestReceived(delivery);
-        if (shard().recentOutcomes().tryAnswer(delivery) || tryFollowHeldTells(delivery)) {
-            return true;
-        }
-        Predicate<RequestDelivery> tryHandBack = handBackQueued();
-        return tryHandBack != null && tryHandBack.test(delivery);
-    }
-
-    /**
-     * If the shard is handing its requests back, does that with the queued ones and returns their recipient. They stay
-     * during a write, because some may be copies that only its outcome can answer.
-     */
-    private @Nullable Predicate<RequestDelivery> handBackQueued() {
-        Predicate<RequestDelivery> tryHandBack = shard().handBack();
-        if (tryHandBack == null || isWriting()) {
-            return null;
-        }
-        InputQueue queue = queueIfPresent();
-        if (queue != null) {
-            queue.handBack(tryHandBack);
-        }
-        return tryHandBack;
-    }
-
     /**
      * Passivates an entity that has only inputs of its own left when its shard has to move. Each could cause the next,
      * so its queue might never be empty. Returns whether the entity can take another input.
@@ -145,14 +113,12 @@ public final class Activation extends EntityMailbox {
         return lifecycle().canUnstash();
     }
 
-    private void dispatch(Object message) {
+    private void dispatch(EntityInput input) {
         ThreadProgress.beginInput(this);
-        if (message instanceof RequestDelivery || shard().isStopped() || !tryContinue(message)) {
+        if (shard().isStopped() || !tryContinue(input.message())) {
             Phase phase = lifecycle().phase();
-            Input input = phase == Phase.ACTIVE || phase == Phase.WRITING
-                    ? Inputs.classOf(message)
-                    : Inputs.exactClassOf(message, entities());
-            perform(lifecycle().receive(input, conditions), message);
+            Input kind = phase == Phase.ACTIVE || phase == Phase.WRITING ? input.kind() : input.exactKind(entities());
+            perform(lifecycle().receive(kind, conditions), input);
         }
     }
 
@@ -205,10 +171,10 @@ public final class Activation extends EntityMailbox {
             updateCharge();
             // The backlog of a dormant entity holds only reads, because any other request would have revived it.
             RequestDelivery unblocked = isActive() || isDormant() ? queue.pollBacklog() : null;
-            Object stashed = unblocked == null ? queue.stash().poll() : null;
+            EntityInput stashed = unblocked == null ? queue.stash().poll() : null;
             if (unblocked != null) {
                 ThreadProgress.beginInput(this);
-                handleUnblocked(unblocked);
+                handleUnblocked(new RequestInput(unblocked));
             } else if (stashed != null && startsGroup(stashed, queue)) {
                 handleAsGroup(stashed, queue.stash());
             } else if (stashed != null) {
@@ -222,17 +188,19 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private boolean startsGroup(Object first, InputQueue queue) {
+    private boolean startsGroup(EntityInput first, InputQueue queue) {
+        EntityInput second = queue.stash().peek();
         return entities().typeContext().usesGroupCommit()
                 && isActive()
                 && !queue.hasBacklog()
-                && Commit.canBeMember(first)
-                && Commit.canBeMember(queue.stash().peek());
+                && first.canShareCommit()
+                && second != null
+                && second.canShareCommit();
     }
 
     /** Handles stashed requests until their {@link Commit} is full, and starts it. */
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
-    private void handleAsGroup(Object first, Stash stash) {
+    private void handleAsGroup(EntityInput first, Stash stash) {
         EntityInstance grouping = requireInstance();
         grouping.turns().openGroup();
         dispatch(first);
@@ -250,9 +218,9 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private void handleUnblocked(RequestDelivery delivery) {
+    private void handleUnblocked(EntityInput input) {
         try {
-            handle(delivery);
+            handle(input);
         } catch (EntityFailure failure) {
             onHandlerFailed(failure);
         }
@@ -265,7 +233,7 @@ public final class Activation extends EntityMailbox {
     /**
      * Performs outputs in order.
      *
-     * @param subject the message or the failure that they refer to, if any
+     * @param subject the input, the report or the failure that they refer to, if any
      */
     private void perform(List<Output> outputs, @Nullable Object subject) {
         try {
@@ -279,18 +247,17 @@ public final class Activation extends EntityMailbox {
 
     private void perform(Output output, @Nullable Object subject) {
         switch (output) {
-            case HANDLE -> handleInOrder(Objects.requireNonNull(subject));
-            case SERVE_READ -> serveRead(Objects.requireNonNull(subject));
+            case HANDLE -> handleInOrder(inputOf(subject));
+            case SERVE_READ -> serveRead(inputOf(subject));
             case FINISH_INPUT -> finishInput(subject instanceof Input.Poll);
-            case STASH -> getOrCreateQueue().stashOrRefuse(Objects.requireNonNull(subject));
-            case REFUSE_AS_STOPPED -> rejector().rejectStopped((RequestDelivery) Objects.requireNonNull(subject));
-            case REFUSE_DURING_BACKOFF -> refuseDuringBackoff(subject);
-            case REFUSE_WITHOUT_LEASE -> refuseWithoutLease(subject);
+            case STASH -> stashOrRefuse(inputOf(subject));
+            case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
+            case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
+            case REFUSE_WITHOUT_LEASE -> inputOf(subject).refuse(this, Refusal.AWAITING_LEASE, null);
             case COUNT_AS_UNDELIVERED ->
                 entities().counters().undeliveredRequests.increment();
-            case REFUSE_QUEUED_AS_START_FAILED ->
-                refuseQueued(request -> rejector().rejectStartFailed(request, causeOf(subject)));
-            case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(rejector()::rejectStopped);
+            case REFUSE_QUEUED_AS_START_FAILED -> refuseQueued(Refusal.START_FAILED, causeOf(subject));
+            case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(Refusal.STOPPED, null);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
             case CLEAR_QUEUE -> removeQueue();
 
@@ -307,7 +274,7 @@ public final class Activation extends EntityMailbox {
                 unblockQueue();
             }
             case RUN_ON_ACTIVATE -> runOnActivate();
-            case PREPARE_FOR_QUERIES -> prepareForQueries((RequestDelivery) Objects.requireNonNull(subject));
+            case PREPARE_FOR_QUERIES -> prepareForQueries(inputOf(subject));
             case END_DORMANCY -> endDormancy();
             case FAIL_START -> failStart(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
@@ -383,80 +350,56 @@ public final class Activation extends EntityMailbox {
     }
 
     /** Handles a message, unless it is a request that has to stay behind a blocked one. */
-    private void handleInOrder(Object message) {
+    private void handleInOrder(EntityInput input) {
         InputQueue queue = queueIfPresent();
-        if (queue != null && queue.tryTick(message, shard().areSendersHolding())) {
+        if (queue != null && queue.tryTick(input.message(), shard().areSendersHolding())) {
             if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
                 requireInstance().submit(StoredWork.AWAITED);
             } else {
                 queue.excuseStall();
             }
-        } else if (!(message instanceof RequestDelivery delivery)
-                || delivery.key() instanceof WatchKey
-                || (delivery.key() instanceof IdempotencyKey
-                        && findParked(Objects.requireNonNull(KeyedRequestId.of(delivery))) != null)) {
-            handle(message);
-        } else if (!(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
-                && tryStart(delivery)) {
-            handle(message);
+        } else if (input.tryStart(this)) {
+            handle(input);
         }
     }
 
-    private void handle(Object message) {
-        if (isDormant() && message instanceof RequestDelivery read && !tryPrepareFor(read)) {
+    private void handle(EntityInput input) {
+        if (isDormant() && input.runsQueryHandler() && !tryPrepareFor(input)) {
             return;
         }
-        if (message instanceof RequestDelivery delivery) {
-            host.admission().handle(delivery, requireInstance());
-        } else if (message instanceof FeatureInput input) {
-            input.handle(requireInstance());
-        }
+        input.handle(requireInstance());
         if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;
         }
         // A watched entity would otherwise never back off.
-        boolean isPoll = isOnFailureStreak && Inputs.classOf(message) instanceof Input.Poll;
+        boolean isPoll = isOnFailureStreak && input.kind() instanceof Input.Poll;
         perform(lifecycle().onInputHandled(), isPoll ? Input.Poll.POLL : null);
     }
 
-    private void serveRead(Object message) {
-        if (!(message instanceof RequestDelivery delivery && delivery.key() instanceof OutboxMessageKey)) {
-            handleInOrder(message);
-        } else if (refuseIfWithoutLease(delivery)
-                || host.admission().tryTakeCopy(delivery, delivery.request(), requireInstance())) {
-            finishInput(false);
-        } else {
-            putBack(delivery);
-            perform(lifecycle().revive(conditions));
+    private void serveRead(EntityInput input) {
+        switch (input.offerToDormant(requireInstance())) {
+            case HANDLE -> handleInOrder(input);
+            case ANSWERED -> finishInput(false);
+            case REVIVE -> perform(lifecycle().revive(conditions));
         }
     }
 
-    /** Runs {@code onActivate} before a dormant entity's first query. Returns false if the read has been refused. */
-    private boolean tryPrepareFor(RequestDelivery read) {
-        if (!Inputs.runsQueryHandler(read)) {
-            return true;
-        }
-        if (refuseIfWithoutLease(read)) {
+    /** Runs {@code onActivate} before a dormant entity's first query. Returns false if the query has been refused. */
+    private boolean tryPrepareFor(EntityInput query) {
+        if (!hasLease()) {
+            query.refuse(this, Refusal.LEASE_LOST, null);
             return false;
         }
-        perform(lifecycle().beforeDormantQuery(), read);
+        perform(lifecycle().beforeDormantQuery(), query);
         return isDormant();
     }
 
-    private boolean refuseIfWithoutLease(RequestDelivery delivery) {
-        boolean isRefused = !hasLease();
-        if (isRefused) {
-            holdOrRefuse(delivery);
-        }
-        return isRefused;
-    }
-
-    private void prepareForQueries(RequestDelivery query) {
+    private void prepareForQueries(EntityInput query) {
         turns().holdOutputs();
         Throwable failure = requireInstance().runOnActivate();
         if (failure != null) {
-            rejector().rejectStartFailed(query, failure);
+            query.refuse(this, Refusal.START_FAILED, failure);
             failStart(failure);
         }
     }
@@ -486,46 +429,16 @@ public final class Activation extends EntityMailbox {
         perform(lifecycle().onHandlerFailed(failure.isStoredWork()));
     }
 
-    private void refuseDuringBackoff(@Nullable Object message) {
-        if (message instanceof FeatureInput command) {
-            command.refuse("the entity is in restart backoff after repeated failures; try again");
-        } else if (message instanceof RequestDelivery tell
-                && tell.replyTo().isOneWay()
-                && entities().restartTracker().failureStreak(entityId()).keepsTells()) {
-            if (!(tell.replyTo() instanceof ActivationTell)) {
-                getOrCreateQueue().stashDuringBackoff(tell);
-            }
-        } else {
-            rejector().rejectDuringBackoff((RequestDelivery) Objects.requireNonNull(message));
-        }
-    }
-
-    private void refuseWithoutLease(@Nullable Object message) {
-        if (message instanceof FeatureInput command) {
-            command.refuse("its node has no lease; try again");
-        } else if (message instanceof RequestDelivery request && !tryHoldForLease(request)) {
-            rejector().rejectStartWithoutLease(request);
-        }
-    }
-
     /** Without a node lease, the tells wait instead, because the outage has probably caused the failure too. */
-    private void refuseQueued(Consumer<RequestDelivery> refusal) {
-        answerQueued(request -> {
-            if (hasLease() || !tryHoldForLease(request)) {
-                refusal.accept(request);
+    private void refuseQueued(Refusal refusal, @Nullable Throwable cause) {
+        forEachQueued(input -> {
+            if (hasLease() || !input.offerTo(this::tryHoldForLease)) {
+                input.refuse(this, refusal, cause);
             }
         });
     }
 
-    private void answerQueued(Consumer<RequestDelivery> answer) {
-        forEachQueued(message -> {
-            if (message instanceof RequestDelivery request) {
-                answer.accept(request);
-            }
-        });
-    }
-
-    private void forEachQueued(Consumer<Object> action) {
+    private void forEachQueued(Consumer<EntityInput> action) {
         InputQueue queue = removeQueue();
         if (queue != null) {
             queue.drain(action);
@@ -564,9 +477,10 @@ public final class Activation extends EntityMailbox {
     }
 
     private void recover(@Nullable Object trigger) {
-        requireInstance().recover(trigger instanceof RequestDelivery request ? request.trace() : TraceContext.NONE);
-        if (trigger instanceof RequestDelivery request) {
-            WakeupEntry.registerDuringRecovery(this, request);
+        if (trigger instanceof EntityInput input) {
+            input.startRecovery(requireInstance());
+        } else {
+            requireInstance().recover(TraceContext.NONE);
         }
     }
 
@@ -574,8 +488,12 @@ public final class Activation extends EntityMailbox {
         EntityInstance probed = requireInstance();
         probed.endRecovery(SUCCESS);
         InputQueue queue = queueIfPresent();
-        boolean wasWoken = queue != null && queue.stash().anyMatch(Input.OwnWork.WAKEUP::equals);
-        answerQueued(query -> host.admission().handle(query, probed));
+        boolean wasWoken = queue != null && queue.stash().anyMatch(input -> input.kind() == Input.OwnWork.WAKEUP);
+        forEachQueued(input -> {
+            if (input.kind() == Input.Request.SETTLEMENT_QUERY) { // Any other request would have started the entity.
+                input.handle(probed);
+            }
+        });
         if (wasWoken && hasLease()) {
             probed.wakeup().update();
         } else if (wasWoken) {
@@ -666,6 +584,10 @@ public final class Activation extends EntityMailbox {
         return storage == EntityStorage.NONE ? "the list of remembered entities" : storage.displayName();
     }
 
+    private static EntityInput inputOf(@Nullable Object subject) {
+        return (EntityInput) Objects.requireNonNull(subject);
+    }
+
     private static Throwable causeOf(@Nullable Object subject) {
         return subject instanceof Report report ? report.causeOrDefault() : (Throwable) Objects.requireNonNull(subject);
     }
@@ -674,10 +596,6 @@ public final class Activation extends EntityMailbox {
         EntityInstance current = requireInstance();
         return (current.behavior().wantsPassivation() && !current.isInUse() && !conditions.hasBacklog())
                 || (evictionEntry != null && !entities().tryCancelEviction(evictionEntry));
-    }
-
-    private RequestRejector rejector() {
-        return entities().rejector();
     }
 
     private TurnRunner turns() {
@@ -698,7 +616,7 @@ public final class Activation extends EntityMailbox {
             entities()
                     .counters()
                     .undeliveredRequests
-                    .add(left.stash().count(message -> Inputs.classOf(message) == Input.OwnWork.PIPE_RESULT));
+                    .add(left.stash().count(input -> input.kind() == Input.OwnWork.PIPE_RESULT));
         }
         updateCharge();
         host.onClosed().accept(this);

@@ -51,14 +51,13 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     @Override
     public boolean hasQueuedWork() {
         InputQueue queue = mailbox.queueIfPresent();
-        return queue != null && queue.hasWork(message -> Lifecycle.requiresActivation(Inputs.classOf(message)));
+        return queue != null && queue.hasWork(input -> Lifecycle.requiresActivation(input.kind()));
     }
 
     @Override
     public boolean hasQueuedCommands() {
         InputQueue queue = mailbox.queueIfPresent();
-        return queue != null
-                && queue.anyMatch(message -> Lifecycle.revives(Inputs.exactClassOf(message, mailbox.entities())));
+        return queue != null && queue.anyMatch(input -> Lifecycle.revives(input.exactKind(mailbox.entities())));
     }
 
     @Override

@@ -271,7 +271,7 @@ final class Backlog {
     }
 
     /** Returns whether a waiting request, or the failed attempt of a reserved position, meets the condition. */
-    boolean anyMatch(Predicate<Object> condition) {
+    boolean anyMatch(Predicate<RequestDelivery> condition) {
         return queue.stream().anyMatch(entry -> entry != running && condition.test(entry.delivery));
     }
 

@@ -12,9 +12,6 @@ import dev.muster.sharding.core.storage.EntityStorage.EncodedWrite;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -96,29 +93,14 @@ final class Commit {
         return new Commit(instance, State.OPEN, instance.mailbox().platform().nanoTime());
     }
 
-    /** Returns whether an input is an ask, a tell or a message from an outbox. */
-    static boolean canBeMember(@Nullable Object input) {
-        return input instanceof RequestDelivery delivery
-                && (delivery.key() == null
-                        || delivery.key() instanceof IdempotencyKey
-                        || delivery.key() instanceof OutboxMessageKey);
-    }
-
-    /** Returns whether a turn is {@code persist().thenRun(...)} without a key, which has nothing to store. */
-    static boolean isEmptyWrite(Turn turn) {
-        return turn.input() instanceof RequestDelivery delivery
-                && delivery.key() == null
-                && turn.instance().behavior().isEmptyWrite(turn.outputs());
-    }
-
     /** Returns whether the next input may be handled before the group commits. */
-    boolean accepts(@Nullable Object input) {
+    boolean accepts(EntityInput input) {
         if (state != State.OPEN
-                || !canBeMember(input)
+                || !input.canShareCommit()
                 || mailbox.platform().nanoTime() - openedNanos > MAX_OPEN_NANOS) {
             return false;
         }
-        KeyedRequestId id = input instanceof RequestDelivery delivery ? KeyedRequestId.of(delivery) : null;
+        KeyedRequestId id = input.keyedId();
         return id == null || (keySources.size() < maxKeys() && !keySources.contains(id.source()));
     }
 
@@ -132,7 +114,7 @@ final class Commit {
     boolean tryJoin(RequestTurn turn) {
         assert state == State.OPEN : state;
         BehaviorOutput effect = Objects.requireNonNull(turn.effect());
-        boolean isWrite = effect.isWrite() && !isEmptyWrite(turn);
+        boolean isWrite = effect.isWrite() && !turn.isEmptyWrite();
         boolean isOrdinary =
                 (isWrite || effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject)
                         && !mailbox.needs(Need.OWN_COMMIT);
@@ -180,7 +162,7 @@ final class Commit {
         }
         turn.setOutputs(List.of());
         members.add(new Member(turn, result, write != null));
-        KeyedRequestId id = KeyedRequestId.of(Objects.requireNonNull(turn.request()));
+        KeyedRequestId id = turn.keyedId();
         if (id != null) {
             keySources.add(id.source());
             Objects.requireNonNull(tracker).clearCurrentInput();
@@ -242,9 +224,9 @@ final class Commit {
                 writes.size() == 1 ? writes.get(0) : instance.storage().combine(writes);
         writes.clear();
         writes.add(write);
-        long heldBytes = bytes + (tail == null ? 0 : requestBytesOf(tail));
+        long heldBytes = bytes + (tail == null ? 0 : tail.inputBytes());
         for (Member member : members) {
-            heldBytes += requestBytesOf(member.turn());
+            heldBytes += member.turn().inputBytes();
         }
         mailbox.entities().counters().foregroundWork.increment();
         mailbox.onWriteStarted(Math.max(write.bytes(), heldBytes));
@@ -254,10 +236,6 @@ final class Commit {
             instance.wakeup().startWrite(wakeupMillis, write.startAction());
         }
         mailbox.lifecycle().onWriteStarted();
-    }
-
-    private static long requestBytesOf(Turn turn) {
-        return turn.input() instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0;
     }
 
     private void startErasure(Turn turn) {
@@ -319,9 +297,9 @@ final class Commit {
         return failed;
     }
 
-    private void putBack(Turn turn) {
+    private static void putBack(Turn turn) {
         turn.endObservation(Result.REFUSED, null);
-        mailbox.putBack(Objects.requireNonNull(turn.request()));
+        turn.putBack();
     }
 
     boolean isStarted() {

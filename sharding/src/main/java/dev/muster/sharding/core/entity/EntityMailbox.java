@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
@@ -100,8 +101,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /** Holds a tell or refuses an ask that would otherwise overtake the held tells. */
-    final boolean tryFollowHeldTells(Object message) {
-        if (heldTells != null && message instanceof RequestDelivery delivery && delivery.isFromCaller()) {
+    final boolean tryFollowHeldTells(RequestDelivery delivery) {
+        if (heldTells != null && delivery.isFromCaller()) {
             holdOrRefuse(delivery);
             return true;
         }
@@ -112,12 +113,34 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     final void holdQueuedTells() {
         InputQueue left = heldTells == null ? null : removeQueue();
         if (left != null) {
-            left.drain(message -> {
-                if (!tryFollowHeldTells(message)) {
-                    getOrCreateQueue().stashOrRefuse(message);
+            left.drain(input -> {
+                if (!input.offerTo(this::tryFollowHeldTells)) {
+                    stashOrRefuse(input);
                 }
             });
         }
+    }
+
+    final void stashOrRefuse(EntityInput input) {
+        if (!getOrCreateQueue().tryStash(input)) {
+            input.refuse(this, EntityInput.Refusal.STASH_FULL, null);
+        }
+    }
+
+    /**
+     * If the shard is handing its requests back, does that with the queued ones and returns their recipient. They stay
+     * during a write, because some may be copies that only its outcome can answer.
+     */
+    final @Nullable Predicate<RequestDelivery> handBackQueued() {
+        Predicate<RequestDelivery> tryHandBack = shard.handBack();
+        if (tryHandBack == null || isWriting()) {
+            return null;
+        }
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.handBack(tryHandBack);
+        }
+        return tryHandBack;
     }
 
     /** Makes a request whose turn had come the oldest waiting one again. */
@@ -126,7 +149,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             heldTells.add(0, delivery);
             onRequestHeld(delivery);
         } else {
-            getOrCreateQueue().stash().putBack(delivery);
+            getOrCreateQueue().stash().putBack(new RequestInput(delivery));
         }
     }
 
@@ -138,7 +161,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         List<RequestDelivery> held = heldTells;
         if (held != null && (isShardLeaving() || entities().hasLease())) {
             heldTells = null;
-            held.forEach(this::receive);
+            held.forEach(delivery -> receive(new RequestInput(delivery)));
             held.clear();
         } else if (nextMessage == held) {
             tellAfter(FeatureInput.NO_LEASE_DELAY, nextMessage);
@@ -175,7 +198,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         if (delivery.key() != null) {
             shard.recentOutcomes().onArrival(delivery);
         }
-        return tell(delivery);
+        return enqueueAndSchedule(new RequestInput(delivery));
     }
 
     /**

@@ -13,16 +13,9 @@ final class HeldOutputs {
 
     private @Nullable Turn reviving;
 
-    /**
-     * Holds a turn that writes, or is that of a query and does more than reply or reject. A deferred reply may depend
-     * on a held timer, except in a process, which has none before it is started.
-     */
+    /** Holds a turn that has to revive the entity, and returns whether there is one. */
     boolean tryHold(Turn turn) {
-        EntityInstance instance = turn.instance();
-        boolean mayNeedTimer = turn.effect() instanceof BehaviorOutput.DeferReply
-                && instance.mailbox().entities().typeContext().protocol().process() == null;
-        if (instance.behavior().hasPendingWrite()
-                || (turn.request() != null && (turn.outputs().size() > 1 || mayNeedTimer))) {
+        if (turn.needsRevival()) {
             reviving = turn;
         }
         return reviving != null;

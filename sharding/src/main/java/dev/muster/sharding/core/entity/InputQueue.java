@@ -101,13 +101,14 @@ final class InputQueue {
     }
 
     /** Returns whether a blocked request is waiting, or a stashed message that meets the condition. */
-    boolean hasWork(Predicate<Object> isWork) {
+    boolean hasWork(Predicate<EntityInput> isWork) {
         return (backlog != null && !backlog.isFinished()) || stash.anyMatch(isWork);
     }
 
     /** Returns whether a message in the backlog or the stash meets the condition. */
-    boolean anyMatch(Predicate<Object> condition) {
-        return (backlog != null && backlog.anyMatch(condition)) || stash.anyMatch(condition);
+    boolean anyMatch(Predicate<EntityInput> condition) {
+        return (backlog != null && backlog.anyMatch(delivery -> condition.test(new RequestInput(delivery))))
+                || stash.anyMatch(condition);
     }
 
     /** Returns whether a request to erase the entity is blocked. */
@@ -115,16 +116,10 @@ final class InputQueue {
         return backlog != null && backlog.isWaitingToErase();
     }
 
-    void stashOrRefuse(Object message) {
-        offeredTo = message instanceof RequestDelivery ? null : offeredTo;
-        if (!stash.offer(message)) {
-            entities.rejector().rejectOverloaded((RequestDelivery) message, stash.requestCount());
-        }
-    }
-
-    void stashDuringBackoff(RequestDelivery tell) {
-        stashOrRefuse(tell);
-        stash.markBackedOff();
+    /** Returns false if the stash is full, in which case the caller must refuse the input. */
+    boolean tryStash(EntityInput input) {
+        offeredTo = input.estimatedBytes() > 0 ? null : offeredTo;
+        return stash.offer(input);
     }
 
     /** Keeps a request that has to wait at the head of the backlog. */
@@ -197,11 +192,11 @@ final class InputQueue {
     }
 
     /** Passes all messages to {@code action}, in order. The queue must not be used afterward. */
-    void drain(Consumer<Object> action) {
+    void drain(Consumer<EntityInput> action) {
         if (backlog != null) {
-            backlog.drain().forEach(action);
+            backlog.drain().forEach(delivery -> action.accept(new RequestInput(delivery)));
         }
-        for (Object next = stash.poll(); next != null; next = stash.poll()) {
+        for (EntityInput next = stash.poll(); next != null; next = stash.poll()) {
             action.accept(next);
         }
     }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * the message is enqueued and the consumer keeps running.
  */
 class Mailbox {
-    private static final MessageNode IDLE = new MessageNode("idle");
-    private static final MessageNode CLOSED = new MessageNode("closed");
+    private static final MessageNode IDLE = new InternalInput("idle");
+    private static final MessageNode CLOSED = new InternalInput("closed");
     private static final VarHandle HEAD = findHeadHandle();
 
     private volatile @Nullable MessageNode head = IDLE;
@@ -37,8 +36,7 @@ class Mailbox {
     }
 
     /** A list node. After {@link #drain}, {@code next} points to the message that arrived after this one. */
-    static final class MessageNode {
-        private final Object message;
+    abstract static class MessageNode implements EntityInput {
         private @Nullable MessageNode next;
 
         /** The requests in this node and the earlier ones of its stack, and their estimated size. */
@@ -46,32 +44,25 @@ class Mailbox {
 
         private long stackedBytes;
 
-        private MessageNode(Object message) {
-            this.message = message;
+        /** Returns the next message and unlinks it, so that a node that waits in the stash keeps no others in memory. */
+        final @Nullable MessageNode takeNext() {
+            MessageNode taken = next;
+            next = null;
+            return taken;
         }
 
-        Object message() {
-            return message;
-        }
-
-        @Nullable
-        MessageNode next() {
-            return next;
-        }
-
-        int stackedRequests() {
+        final int stackedRequests() {
             return stackedRequests;
         }
 
-        long stackedBytes() {
+        final long stackedBytes() {
             return stackedBytes;
         }
     }
 
-    /** Adds a message. Thread safe. */
-    final EnqueueResult enqueue(Object message) {
-        MessageNode node = new MessageNode(message);
-        int bytes = message instanceof RequestDelivery delivery ? delivery.estimatedBytes() : 0;
+    /** Adds a node that has never been enqueued. Thread safe. */
+    final EnqueueResult enqueue(MessageNode node) {
+        int bytes = node.estimatedBytes();
         while (true) {
             MessageNode previous = head;
             if (previous == CLOSED) {

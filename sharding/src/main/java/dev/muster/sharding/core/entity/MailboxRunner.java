@@ -21,16 +21,20 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     }
 
     /** Handles one message. Must not throw, or the mailbox would never be scheduled again. */
-    abstract void receive(Object message);
+    abstract void receive(EntityInput input);
 
     /** Returns whether the runner has no state to keep, so that its mailbox may close once it is empty. */
     abstract boolean canCloseWhenEmpty();
 
     abstract void onMailboxClosed();
 
-    /** Enqueues a message and schedules the runner if needed. Returns false if the mailbox is closed. Thread safe. */
+    /** Enqueues a message that is not a request. Returns false if the mailbox is closed. Thread safe. */
     public final boolean tell(Object message) {
-        EnqueueResult result = enqueue(message);
+        return enqueueAndSchedule(new InternalInput(message));
+    }
+
+    final boolean enqueueAndSchedule(MessageNode node) {
+        EnqueueResult result = enqueue(node);
         if (result == EnqueueResult.NEEDS_SCHEDULING) {
             executor.execute(this);
         }
@@ -50,8 +54,9 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     private void processMessages() {
         MessageNode next = remaining == null ? drain() : remaining;
         for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
-            receive(next.message());
-            next = next.next() == null ? drain() : next.next();
+            MessageNode later = next.takeNext();
+            receive(next);
+            next = later == null ? drain() : later;
         }
         remaining = next;
         if (next != null || !(canCloseWhenEmpty() ? tryCloseAndNotify() : trySetIdle())) {

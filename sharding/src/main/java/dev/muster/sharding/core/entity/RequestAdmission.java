@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
- * copies by the rules of {@link KeyedRequests}. There is one for each entity type; thread safe.
+ * copies by the rules of {@link KeyedRequests}. There is one for each shard; thread safe.
  */
 public final class RequestAdmission {
     private final EntityTypeContext typeContext;
@@ -35,7 +35,7 @@ public final class RequestAdmission {
     /** A copy of a request whose reply an earlier instance has given, but not stored. */
     public record Resumed(RequestDelivery delivery, UnstoredReplies.Entry reply) {}
 
-    public RequestAdmission(LocalEntities entities) {
+    RequestAdmission(LocalEntities entities) {
         this.typeContext = entities.typeContext();
         this.counters = entities.counters();
         this.rejector = entities.rejector();

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
@@ -35,12 +36,63 @@ public final class RequestTurn extends Turn {
         this.requestType = requestType;
     }
 
+    public RequestDelivery delivery() {
+        return delivery;
+    }
+
     public Class<?> requestType() {
         return requestType;
     }
 
     public boolean needsConfirmation() {
         return needsConfirmation;
+    }
+
+    @Override
+    public @Nullable KeyedRequestId keyedId() {
+        return KeyedRequestId.of(delivery);
+    }
+
+    @Override
+    public boolean isFromCaller() {
+        return delivery.isFromCaller();
+    }
+
+    @Override
+    public ReplyTo replyTo() {
+        return delivery.replyTo();
+    }
+
+    @Override
+    int inputBytes() {
+        return delivery.estimatedBytes();
+    }
+
+    /** That is {@code persist().thenRun(...)} without a key. */
+    @Override
+    boolean isEmptyWrite() {
+        return delivery.key() == null && instance().behavior().isEmptyWrite(outputs());
+    }
+
+    /**
+     * A query also revives the entity if it does more than reply or reject. A deferred reply may depend on a held timer,
+     * except in a process, which has none before it is started.
+     */
+    @Override
+    boolean needsRevival() {
+        boolean mayNeedTimer = effect() instanceof BehaviorOutput.DeferReply
+                && instance().typeContext().protocol().process() == null;
+        return super.needsRevival() || outputs().size() > 1 || mayNeedTimer;
+    }
+
+    @Override
+    void onStopped() {
+        instance().mailbox().entities().rejector().rejectStopped(delivery);
+    }
+
+    @Override
+    void putBack() {
+        instance().mailbox().putBack(delivery);
     }
 
     /** Runs the handler of the decoded request, and performs its outputs. */

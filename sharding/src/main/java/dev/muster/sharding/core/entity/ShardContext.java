@@ -26,6 +26,7 @@ public final class ShardContext {
     private final LocalEntities entities;
     private final ActorRef ownerActor;
     private final List<EntityFeature.Type> featureTypes;
+    private final RequestAdmission admission;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
@@ -41,6 +42,7 @@ public final class ShardContext {
         this.entities = entities;
         this.ownerActor = ownerActor;
         this.featureTypes = featureTypes;
+        this.admission = new RequestAdmission(entities);
         this.recentOutcomes =
                 new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
@@ -64,6 +66,10 @@ public final class ShardContext {
                 : task -> {
                     CompletableFuture<?> unused = awaited.thenRun(() -> pool.execute(task));
                 };
+    }
+
+    RequestAdmission admission() {
+        return admission;
     }
 
     List<EntityFeature.Type> featureTypes() {

@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Predicate;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Stash {
     static final int MAX_REQUESTS = 1000;
 
-    private final Deque<Object> messages = new ArrayDeque<>();
+    private final Deque<EntityInput> messages = new ArrayDeque<>();
     private int requestCount;
     private int pollCount;
     private int askCount;
@@ -27,34 +27,31 @@ final class Stash {
     private long bytes;
 
     /** Adds a message. Returns false if it is an ask and the stash is full, in which case the caller must reject it. */
-    boolean offer(Object message) {
-        if (message instanceof RequestDelivery delivery) {
-            int sameKind = delivery.key() instanceof WatchKey ? pollCount : askCount;
-            if (sameKind >= MAX_REQUESTS && !delivery.replyTo().isOneWay()) {
-                return false;
-            }
-            count(delivery, 1);
+    boolean offer(EntityInput input) {
+        if (input.isAwaited() && (input.kind() == Input.Poll.POLL ? pollCount : askCount) >= MAX_REQUESTS) {
+            return false;
         }
-        return messages.add(message);
+        count(input, 1);
+        return messages.add(input);
     }
 
-    /** Makes a request whose turn had come the oldest message again. */
-    void putBack(RequestDelivery delivery) {
-        count(delivery, 1);
-        messages.addFirst(delivery);
+    /** Makes an input whose turn had come the oldest message again. */
+    void putBack(EntityInput input) {
+        count(input, 1);
+        messages.addFirst(input);
     }
 
     @Nullable
-    Object peek() {
+    EntityInput peek() {
         return messages.peek();
     }
 
     /** Removes and returns the oldest message, or returns null if the stash is empty. */
     @Nullable
-    Object poll() {
-        Object next = messages.poll();
-        if (next instanceof RequestDelivery delivery) {
-            count(delivery, -1);
+    EntityInput poll() {
+        EntityInput next = messages.poll();
+        if (next != null) {
+            count(next, -1);
         }
         return next;
     }
@@ -62,24 +59,28 @@ final class Stash {
     /** Offers each request to {@code tryTake}, in order, and removes those that it has taken. */
     void removeIf(Predicate<RequestDelivery> tryTake) {
         for (int left = messages.size(); left > 0; left--) {
-            Object next = messages.remove();
-            if (next instanceof RequestDelivery delivery && tryTake.test(delivery)) {
-                count(delivery, -1);
+            EntityInput next = messages.remove();
+            if (next.offerTo(tryTake)) {
+                count(next, -1);
             } else {
                 messages.add(next);
             }
         }
     }
 
-    private void count(RequestDelivery delivery, int sign) {
+    private void count(EntityInput input, int sign) {
+        int inputBytes = input.estimatedBytes();
+        if (inputBytes == 0) {
+            return;
+        }
         requestCount += sign;
-        if (delivery.key() instanceof WatchKey) {
+        if (input.kind() == Input.Poll.POLL) {
             pollCount += sign;
-        } else if (!delivery.replyTo().isOneWay()) {
+        } else if (input.isAwaited()) {
             askCount += sign;
         }
         backedOffCount = Math.max(0, backedOffCount + Math.min(0, sign));
-        bytes += (long) sign * delivery.estimatedBytes();
+        bytes += (long) sign * inputBytes;
     }
 
     /** Returns the estimated size of the stashed requests. */
@@ -91,11 +92,11 @@ final class Stash {
         return messages.isEmpty();
     }
 
-    long count(Predicate<Object> condition) {
+    long count(Predicate<EntityInput> condition) {
         return messages.stream().filter(condition).count();
     }
 
-    boolean anyMatch(Predicate<Object> condition) {
+    boolean anyMatch(Predicate<EntityInput> condition) {
         return messages.stream().anyMatch(condition);
     }
 

@@ -2,12 +2,12 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -47,18 +47,18 @@ public class Turn {
         return input;
     }
 
-    /** Returns the input if it is a request. */
-    public final @Nullable RequestDelivery request() {
-        return input instanceof RequestDelivery delivery ? delivery : null;
+    /** Returns what identifies the copies of the input, or null if they cannot be recognized. */
+    public @Nullable KeyedRequestId keyedId() {
+        return null;
     }
 
     /** Returns whether the input is an ask or a tell. */
-    public final boolean isFromCaller() {
-        return input instanceof RequestDelivery delivery && delivery.isFromCaller();
+    public boolean isFromCaller() {
+        return false;
     }
 
-    public final ReplyTo replyTo() {
-        return input instanceof RequestDelivery delivery ? delivery.replyTo() : ReplyTo.IGNORE;
+    public ReplyTo replyTo() {
+        return ReplyTo.IGNORE;
     }
 
     public final ActiveObservation observation() {
@@ -137,6 +137,31 @@ public class Turn {
 
     /** Throws {@link WriteBlockedException} if the input itself keeps the entity from being erased now. */
     void requireErasable() {}
+
+    /** Returns the memory of the input that stays charged during its write. */
+    int inputBytes() {
+        return 0;
+    }
+
+    /** Returns whether the handler has asked for a write that has nothing to store, and that has not been skipped yet. */
+    boolean isEmptyWrite() {
+        return false;
+    }
+
+    /** Returns whether the handler's result can be performed only after a dormant entity has been revived. */
+    boolean needsRevival() {
+        return instance.behavior().hasPendingWrite();
+    }
+
+    /** Is called when the instance stops while the turn is waiting for the revival. */
+    void onStopped() {
+        instance.mailbox().entities().counters().undeliveredRequests.increment();
+    }
+
+    /** Makes the input the oldest waiting one again. Only a turn that can share a {@link Commit} supports this. */
+    void putBack() {
+        throw new AssertionError(getClass().getName() + " cannot have been in a group");
+    }
 
     /** Passes a reply, a rejection or a failure to the sender. */
     void answer(BehaviorOutput ending) {}

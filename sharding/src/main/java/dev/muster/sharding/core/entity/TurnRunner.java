@@ -7,7 +7,6 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -189,8 +188,8 @@ final class TurnRunner {
         commit = Commit.openGroup(instance);
     }
 
-    boolean canGroupTake(@Nullable Object input) {
-        return commit != null && commit.accepts(input);
+    boolean canGroupTake(@Nullable EntityInput input) {
+        return commit != null && input != null && commit.accepts(input);
     }
 
     /** Returns whether turns are waiting for their group to be complete. */
@@ -254,7 +253,7 @@ final class TurnRunner {
         Turn tail = ended.tail();
         if (tail != null) {
             requireLease(tail);
-            if (Commit.isEmptyWrite(tail)) {
+            if (tail.isEmptyWrite()) {
                 tail.setOutputs(instance.behavior().onWriteCommitted());
             }
             perform(tail);
@@ -318,11 +317,7 @@ final class TurnRunner {
         Turn reviving = held == null ? null : held.reviving();
         if (reviving != null) {
             reviving.endObservation(Result.FAILED, null);
-            if (reviving.input() instanceof RequestDelivery delivery) {
-                mailbox.entities().rejector().rejectStopped(delivery);
-            } else {
-                mailbox.entities().counters().undeliveredRequests.increment();
-            }
+            reviving.onStopped();
         }
     }
 }

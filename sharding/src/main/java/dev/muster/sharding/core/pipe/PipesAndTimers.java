@@ -15,7 +15,6 @@ import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -107,8 +106,7 @@ public final class PipesAndTimers implements EntityFeature {
                 currentInstance,
                 resendInterval,
                 turn.observation().beginPipe());
-        boolean isKeyed = turn.input() instanceof RequestDelivery delivery && delivery.key() != null;
-        if ((isDeferring && isKeyed) || (calls != null && calls.isContinuedBy(turn))) {
+        if ((isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn))) {
             calls = calls == null ? new ParkedCalls() : calls;
             calls.onPipeStarted(sink);
         }

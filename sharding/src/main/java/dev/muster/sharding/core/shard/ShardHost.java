@@ -5,7 +5,6 @@ import dev.muster.sharding.core.deferred.DeferredReplies;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.MeteredMailbox;
-import dev.muster.sharding.core.entity.RequestAdmission;
 import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.outbox.DeliveryProgress;
@@ -74,7 +73,7 @@ public final class ShardHost {
                         Watchers.TYPE,
                         OwnedSubscriptions.type(),
                         SelfPassivation.TYPE));
-        this.activationHost = new Activation.Host(shard, new RequestAdmission(entities), this::onActivationClosed);
+        this.activationHost = new Activation.Host(shard, this::onActivationClosed);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
     }

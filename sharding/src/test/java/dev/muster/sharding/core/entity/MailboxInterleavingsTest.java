@@ -52,7 +52,7 @@ class MailboxInterleavingsTest {
          */
         @Operation
         public void put() {
-            EnqueueResult enqueueResult = mailbox.enqueue("message");
+            EnqueueResult enqueueResult = mailbox.enqueue(new InternalInput("message"));
             if (enqueueResult != EnqueueResult.CLOSED) {
                 taken.incrementAndGet();
             }
@@ -66,7 +66,7 @@ class MailboxInterleavingsTest {
                 throw new IllegalStateException("two threads run it");
             }
             do {
-                for (MessageNode next = mailbox.drain(); next != null; next = next.next()) {
+                for (MessageNode next = mailbox.drain(); next != null; next = next.takeNext()) {
                     handled.add(next.message());
                 }
                 runners.decrementAndGet();

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class StashTest {
-    private static final RequestDelivery REQUEST =
-            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), ReplyTo.IGNORE);
-    private static final RequestDelivery ASKED =
-            new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), Asking.SOMEBODY);
+    private static final EntityInput REQUEST =
+            new RequestInput(new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), ReplyTo.IGNORE));
+    private static final EntityInput ASKED =
+            new RequestInput(new RequestDelivery("T", "t", new EncodedValue("R", Cbor.EMPTY), Asking.SOMEBODY));
 
     private final Stash room = new Stash();
 
     @Test
     void messages_are_polled_in_arrival_order() {
-        Object tick = Input.OwnWork.CONTINUATION;
-        Object pipe = Input.OwnWork.PIPE_RESULT;
+        EntityInput tick = new InternalInput(Input.OwnWork.CONTINUATION);
+        EntityInput pipe = new InternalInput(Input.OwnWork.PIPE_RESULT);
         room.offer(tick);
         room.offer(REQUEST);
         room.offer(pipe);
@@ -35,14 +35,14 @@ class StashTest {
 
     @Test
     void rejects_asks_beyond_the_limit_but_accepts_tells() {
-        room.offer(Input.OwnWork.CONTINUATION);
+        room.offer(new InternalInput(Input.OwnWork.CONTINUATION));
         for (int i = 0; i < Stash.MAX_REQUESTS; i++) {
             assertThat(room.offer(ASKED)).isTrue();
         }
 
         assertThat(room.offer(ASKED)).isFalse();
         assertThat(room.offer(REQUEST)).isTrue();
-        assertThat(room.offer(Input.OwnWork.PIPE_RESULT)).isTrue();
+        assertThat(room.offer(new InternalInput(Input.OwnWork.PIPE_RESULT))).isTrue();
         room.poll();
         assertThat(room.offer(ASKED)).isFalse();
         room.poll();

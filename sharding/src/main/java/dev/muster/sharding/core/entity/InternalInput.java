@@ -1,0 +1,54 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.lifecycle.Input;
+import org.jspecify.annotations.Nullable;
+
+/** A message that has not been routed to the entity: a command, a result of the store or a {@link FeatureInput}. */
+final class InternalInput extends Mailbox.MessageNode {
+    private final Object message;
+
+    InternalInput(Object message) {
+        this.message = message;
+    }
+
+    @Override
+    public Object message() {
+        return message;
+    }
+
+    @Override
+    public Input kind() {
+        if (message instanceof Input input) {
+            return input;
+        }
+        return message instanceof FeatureInput input ? input.kind() : Input.OwnWork.CONTINUATION;
+    }
+
+    @Override
+    public boolean tryEndOnArrival(EntityMailbox mailbox) {
+        if (message instanceof RecentOutcomes.Entry outcome) {
+            mailbox.shard().recentOutcomes().onQueuePassed(outcome);
+            return true;
+        }
+        return false;
+    }
+
+    @Override
+    public void handle(EntityInstance instance) {
+        if (message instanceof FeatureInput input) {
+            input.handle(instance);
+        }
+    }
+
+    @Override
+    public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
+        if (message instanceof FeatureInput command) {
+            if (refusal == Refusal.BACKING_OFF) {
+                command.refuse("the entity is in restart backoff after repeated failures; try again");
+            } else if (refusal == Refusal.AWAITING_LEASE) {
+                command.refuse("its node has no lease; try again");
+            }
+        }
+    }
+}

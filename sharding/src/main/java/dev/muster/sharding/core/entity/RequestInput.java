@@ -1,0 +1,152 @@
+package dev.muster.sharding.core.entity;
+
+import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.lifecycle.Input;
+import dev.muster.sharding.foundation.request.ActivationTell;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import dev.muster.sharding.foundation.request.WatchKey;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** An ask, a tell, a poll, a message from another entity's outbox, or a query about such a message. */
+final class RequestInput extends Mailbox.MessageNode {
+    private final RequestDelivery delivery;
+
+    RequestInput(RequestDelivery delivery) {
+        this.delivery = delivery;
+    }
+
+    @Override
+    public Object message() {
+        return delivery;
+    }
+
+    @Override
+    public Input kind() {
+        if (delivery.key() instanceof WatchKey) {
+            return Input.Poll.POLL;
+        }
+        return delivery.key() instanceof SettlementQueryKey ? Input.Request.SETTLEMENT_QUERY : Input.Request.CALL;
+    }
+
+    @Override
+    public Input exactKind(LocalEntities entities) {
+        boolean isRead = delivery.key() instanceof OutboxMessageKey
+                || (delivery.key() == null && (delivery.isQuery() || entities.isQuery(delivery.request())));
+        return isRead ? Input.Request.READ : kind();
+    }
+
+    @Override
+    public int estimatedBytes() {
+        return delivery.estimatedBytes();
+    }
+
+    @Override
+    public boolean isAwaited() {
+        return !delivery.replyTo().isOneWay();
+    }
+
+    /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
+    @Override
+    public boolean tryEndOnArrival(EntityMailbox mailbox) {
+        mailbox.onRequestReceived(delivery);
+        if (mailbox.shard().recentOutcomes().tryAnswer(delivery) || mailbox.tryFollowHeldTells(delivery)) {
+            return true;
+        }
+        Predicate<RequestDelivery> tryHandBack = mailbox.handBackQueued();
+        return tryHandBack != null && tryHandBack.test(delivery);
+    }
+
+    @Override
+    public boolean offerTo(Predicate<RequestDelivery> tryTake) {
+        return tryTake.test(delivery);
+    }
+
+    @Override
+    public void startRecovery(EntityInstance instance) {
+        instance.recover(delivery.trace());
+        WakeupEntry.registerDuringRecovery(instance.mailbox(), delivery);
+    }
+
+    /** An outbox message revives an erased entity, unless it is a late copy. */
+    @Override
+    public DormantResult offerToDormant(EntityInstance instance) {
+        EntityMailbox mailbox = instance.mailbox();
+        if (!(delivery.key() instanceof OutboxMessageKey)) {
+            return DormantResult.HANDLE;
+        } else if (!mailbox.hasLease()) {
+            mailbox.holdOrRefuse(delivery);
+        } else if (!mailbox.shard().admission().tryTakeCopy(delivery, delivery.request(), instance)) {
+            mailbox.putBack(delivery);
+            return DormantResult.REVIVE;
+        }
+        return DormantResult.ANSWERED;
+    }
+
+    @Override
+    public boolean runsQueryHandler() {
+        return delivery.key() == null
+                || (delivery.key() instanceof WatchKey && !WatchKey.NO_QUERY.equals(delivery.request()));
+    }
+
+    @Override
+    public boolean canShareCommit() {
+        return delivery.isFromCaller() || delivery.key() instanceof OutboxMessageKey;
+    }
+
+    @Override
+    public @Nullable KeyedRequestId keyedId() {
+        return KeyedRequestId.of(delivery);
+    }
+
+    @Override
+    public boolean tryStart(EntityMailbox mailbox) {
+        if (delivery.key() instanceof WatchKey
+                || (delivery.key() instanceof IdempotencyKey
+                        && mailbox.findParked(Objects.requireNonNull(keyedId())) != null)) {
+            return true;
+        }
+        InputQueue queue = mailbox.queueIfPresent();
+        return !(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
+                && mailbox.tryStart(delivery);
+    }
+
+    @Override
+    public void handle(EntityInstance instance) {
+        instance.mailbox().shard().admission().handle(delivery, instance);
+    }
+
+    @Override
+    public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
+        RequestRejector rejector = mailbox.entities().rejector();
+        switch (refusal) {
+            case STASH_FULL ->
+                rejector.rejectOverloaded(
+                        delivery, mailbox.getOrCreateQueue().stash().requestCount());
+            case STOPPED -> rejector.rejectStopped(delivery);
+            case BACKING_OFF -> refuseDuringBackoff(mailbox);
+            case AWAITING_LEASE -> {
+                if (!mailbox.tryHoldForLease(delivery)) {
+                    rejector.rejectStartWithoutLease(delivery);
+                }
+            }
+            case LEASE_LOST -> mailbox.holdOrRefuse(delivery);
+            case START_FAILED -> rejector.rejectStartFailed(delivery, Objects.requireNonNull(cause));
+        }
+    }
+
+    private void refuseDuringBackoff(EntityMailbox mailbox) {
+        LocalEntities entities = mailbox.entities();
+        if (isAwaited()
+                || !entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells()) {
+            entities.rejector().rejectDuringBackoff(delivery);
+        } else if (!(delivery.replyTo() instanceof ActivationTell)) {
+            mailbox.stashOrRefuse(this);
+            mailbox.getOrCreateQueue().stash().markBackedOff();
+        }
+    }
+}
