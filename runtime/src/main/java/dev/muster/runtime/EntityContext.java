@@ -10,6 +10,8 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.pipe.OwnedResources;
+import dev.muster.sharding.core.pipe.SelfPassivation;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
@@ -140,7 +142,7 @@ public final class EntityContext<E extends Entity<E>> {
      * @return the resource
      */
     public <R extends AutoCloseable> R closeOnStop(R resource) {
-        behavior.closeOnStop(Objects.requireNonNull(resource, "resource"));
+        OwnedResources.closeOnStop(behavior, Objects.requireNonNull(resource, "resource"));
         return resource;
     }
 
@@ -150,6 +152,6 @@ public final class EntityContext<E extends Entity<E>> {
      * another handler runs first, so that its changes to the entity's fields are not lost.
      */
     public void passivate() {
-        behavior.requestPassivation();
+        SelfPassivation.request(behavior);
     }
 }

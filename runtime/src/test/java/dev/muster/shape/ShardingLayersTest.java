@@ -76,6 +76,7 @@ class ShardingLayersTest {
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
             runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
+            runtime.EntityContext:  core.pipe.OwnedResources core.pipe.SelfPassivation
             runtime.admin:          spi.RepairPreview
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
             runtime.consumer:       testkit.simulation

@@ -17,6 +17,7 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.OutboxSender;
+import dev.muster.sharding.core.pipe.OwnedResources;
 import dev.muster.sharding.foundation.codec.CodecRoundTrip;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -260,7 +261,9 @@ public final class KitHost<E extends Entity<E>> {
     }
 
     private void restartNode(Runnable whileDown) {
-        findBehavior().ifPresent(behavior -> behavior.closeResources(this::recordFailure));
+        findActivation()
+                .map(active -> active.findFeature(OwnedResources.class))
+                .ifPresent(resources -> resources.closeAll(this::recordFailure));
         cluster.restartAll();
         whileDown.run();
         scheduler.runUntil(() -> !cluster.runningNodes().isEmpty() && !cluster.isAnythingInFlight(), 0);

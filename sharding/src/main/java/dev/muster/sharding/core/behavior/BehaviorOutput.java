@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,14 @@ public sealed interface BehaviorOutput {
     /** Returns whether this output stores events, a state or delivery state. */
     default boolean isWrite() {
         return this instanceof Persist || this instanceof Save || this instanceof StoreDeliveryState;
+    }
+
+    /**
+     * Applies this output to those that a dormant entity holds by key until it is revived. Returns false if it has to be
+     * performed at once instead.
+     */
+    default boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+        return false;
     }
 
     /** Replies to the current request with a value, which may be null. */
@@ -85,6 +94,12 @@ public sealed interface BehaviorOutput {
         public Schedule {
             requireWithin("delay", delay, Duration.ZERO);
         }
+
+        @Override
+        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+            held.put(key, this);
+            return true;
+        }
     }
 
     /** Starts a periodic timer that delivers a request, replacing any timer with the same key. */
@@ -92,10 +107,22 @@ public sealed interface BehaviorOutput {
         public Repeat {
             requireWithin("period", period, Duration.ofNanos(1));
         }
+
+        @Override
+        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+            held.put(key, this);
+            return true;
+        }
     }
 
     /** Cancels the timer with the given key, if there is one. */
-    record Cancel(String key) implements BehaviorOutput {}
+    record Cancel(String key) implements BehaviorOutput {
+        @Override
+        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+            held.remove(key);
+            return true;
+        }
+    }
 
     /**
      * Starts a pipe. The host calls {@code source} with a sink that passes the result to
@@ -104,10 +131,23 @@ public sealed interface BehaviorOutput {
     record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {}
 
     /** Ends the subscription with a key, if there is one, and subscribes to the source unless that is null. */
-    record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {}
+    record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {
+        /** An update could revive the entity, as a timer could. */
+        @Override
+        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+            held.put(new Follow(key, null), this); // A timer may have the same key.
+            return true;
+        }
+    }
 
-    /** Passivates the entity if it still {@linkplain EntityBehavior#wantsPassivation wants that}. */
-    record Passivate() implements BehaviorOutput {}
+    /** Passivates the entity unless another handler has run since it asked for that. */
+    record Passivate() implements BehaviorOutput {
+        /** A dormant entity drops this output. */
+        @Override
+        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+            return true;
+        }
+    }
 
     /** Sends a message that was deferred while the handler ran. */
     record Send(Runnable message) implements BehaviorOutput {}

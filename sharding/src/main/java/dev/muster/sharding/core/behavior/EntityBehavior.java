@@ -49,9 +49,6 @@ public final class EntityBehavior {
      */
     public static final int MAX_PENDING_PIPES = 1000;
 
-    /** The limit of the subscriptions of an instance, and that of its resources. */
-    public static final int MAX_OWNED = 1000;
-
     private final Runnable onActivate;
     private final Runnable onPassivate;
     private final HandlerRegistry handlers;
@@ -70,9 +67,9 @@ public final class EntityBehavior {
     private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
-
-    /** Null until the instance owns something. */
-    private @Nullable List<AutoCloseable> resources;
+    private @Nullable FeatureSource features;
+    private long handlerCount;
+    private boolean isEvaluatingQuery;
 
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new HandlerRegistry(typeName);
@@ -116,45 +113,28 @@ public final class EntityBehavior {
         sideEffects.addOutput(new BehaviorOutput.Follow(key, source));
     }
 
-    /** Takes over a resource of the user's code at once, so that it is closed even if that code then fails. */
-    public void closeOnStop(AutoCloseable resource) {
-        requireInUserCode("closeOnStop(...)");
-        addResource(resource);
-        if (Objects.requireNonNull(resources).size() > MAX_OWNED + 1) { // One may stand for the subscriptions.
-            throw new IllegalStateException(handlers.typeName() + " [" + id + "] has called closeOnStop(...) more than "
-                    + MAX_OWNED + " times");
-        }
+    public void setFeatures(FeatureSource source) {
+        features = source;
     }
 
-    public void addResource(AutoCloseable resource) {
-        if (resources == null) {
-            resources = new ArrayList<>(1);
-        }
-        resources.add(resource);
+    /**
+     * Returns a feature for a call that has to take effect at once. Any other call adds a {@link BehaviorOutput}.
+     *
+     * @param method the API method that the entity's code has called
+     */
+    public <F> F featureFor(String method, Class<F> type) {
+        requireInUserCode(method);
+        return Objects.requireNonNull(features).getOrCreateFeature(type);
     }
 
-    /** Closes what the instance owns, in reverse order. */
-    public void closeResources(Consumer<Throwable> onFailure) {
-        List<AutoCloseable> owned = resources;
-        resources = null;
-        while (owned != null && !owned.isEmpty()) {
-            try {
-                owned.remove(owned.size() - 1).close();
-            } catch (Throwable thrown) { // User code may throw anything.
-                onFailure.accept(thrown);
-            }
-        }
+    /** Returns how many handlers have been started, apart from those of watched queries. */
+    public long handlerCount() {
+        return handlerCount;
     }
 
-    public void requestPassivation() {
-        requireInUserCode("passivate()");
-        sideEffects.setWantsPassivation(true);
-        sideEffects.addOutput(new BehaviorOutput.Passivate());
-    }
-
-    /** Returns whether the entity has asked to be passivated, and has handled nothing but watched queries since. */
-    public boolean wantsPassivation() {
-        return sideEffects.wantsPassivation();
+    /** Returns whether the running handler is that of a watched query. */
+    public boolean isEvaluatingQuery() {
+        return isEvaluatingQuery;
     }
 
     /** Returns {@link EntityEnvironment#host}, or throws if the constructor is still running. */
@@ -334,9 +314,9 @@ public final class EntityBehavior {
      */
     public BehaviorOutput evaluateQuery(Object request) {
         hasBeenWatched = true;
-        boolean wantedPassivation = wantsPassivation();
+        isEvaluatingQuery = true;
         List<BehaviorOutput> outputs = runUserCode(() -> interpret(runHandler(request)));
-        sideEffects.setWantsPassivation(wantedPassivation);
+        isEvaluatingQuery = false;
         BehaviorOutput last = outputs.get(outputs.size() - 1);
         String problem = null;
         if (pendingWrite != null) {
@@ -443,10 +423,7 @@ public final class EntityBehavior {
     }
 
     private @Nullable List<BehaviorOutput> runResponseHandler(Object message, @Nullable Supplier<Effect<?>> handler) {
-        return handler == null
-                ? null
-                : runUserCode(
-                        () -> interpretWithoutCaller(sideEffects.runHandler(handlers.typeName(), message, handler)));
+        return handler == null ? null : runUserCode(() -> interpretWithoutCaller(runHandler(message, handler)));
     }
 
     /** Starts a write that contains only the changes to the delivery state since the last write. */
@@ -651,7 +628,12 @@ public final class EntityBehavior {
     }
 
     private Effect<?> runHandler(Object request) {
-        return sideEffects.runHandler(handlers.typeName(), request, () -> handlers.invokeHandler(request));
+        return runHandler(request, () -> handlers.invokeHandler(request));
+    }
+
+    private Effect<?> runHandler(Object request, Supplier<Effect<?>> handler) {
+        handlerCount += isEvaluatingQuery ? 0 : 1;
+        return sideEffects.runHandler(handlers.typeName(), request, handler);
     }
 
     @SuppressWarnings(

@@ -46,7 +46,7 @@ public final class HandlerRegistry {
     }
 
     /** Returns the entity type's name. It is stored only here, to save a field in every active entity. */
-    String typeName() {
+    public String typeName() {
         return typeName;
     }
 

@@ -28,8 +28,6 @@ public final class SideEffectCollector {
 
     private boolean isHandlerRunning;
 
-    /** Whether the entity has asked to be passivated, and has not started a handler since. */
-    private boolean wantsPassivation;
     /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
     private @Nullable DeferredReplyQueue deferredReplyQueue;
     /** The entries that the running handler stores along with its events or state. Null until there is one. */
@@ -71,14 +69,6 @@ public final class SideEffectCollector {
      */
     public void markWriteStarted() {
         hasStartedWrite = true;
-    }
-
-    boolean wantsPassivation() {
-        return wantsPassivation;
-    }
-
-    void setWantsPassivation(boolean wants) {
-        wantsPassivation = wants;
     }
 
     boolean isInUserCode(Object callingThread) {
@@ -135,7 +125,6 @@ public final class SideEffectCollector {
     /** Runs the handler of a request, and checks that it returns the write that it started, if any. */
     Effect<?> runHandler(String typeName, Object request, Supplier<Effect<?>> handler) {
         hasStartedWrite = false;
-        wantsPassivation = false;
         deferredReplyQueue = null;
         currentRequest = request.getClass();
         isHandlerRunning = true;

@@ -129,7 +129,7 @@ public final class DeferredReplies implements EntityFeature {
     @Override
     public boolean needs(Need need) {
         return switch (need) {
-            case RECENT_USE -> false;
+            case RECENT_USE, EVICTION -> false;
             case RESIDENCE -> parked.isAwaited();
             case HAND_OFF_DELAY -> parked.shouldAwaitPipe();
             case WRITE -> parked.hasRepliesToStore();

@@ -593,8 +593,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private boolean confirmEviction() {
-        EntityInstance current = requireInstance();
-        return (current.behavior().wantsPassivation() && !current.isInUse() && !conditions.hasBacklog())
+        return (needs(Need.EVICTION) && !requireInstance().isInUse() && !conditions.hasBacklog())
                 || (evictionEntry != null && !entities().tryCancelEviction(evictionEntry));
     }
 

@@ -26,7 +26,8 @@ public interface EntityFeature {
     /**
      * One kind of feature on one shard.
      *
-     * @param accepts selects the arguments of {@link #perform} and {@link #receive} that are meant for this feature
+     * @param accepts selects the arguments of {@link #perform} and {@link #receive} that are meant for this feature,
+     *     and its class if {@link EntityInstance#getOrCreateFeature} may create it
      * @param forget drops what the shard keeps for an entity that has no delivery state anymore
      */
     record Type(Predicate<Object> accepts, Function<EntityInstance, EntityFeature> factory, Consumer<String> forget) {
@@ -41,6 +42,8 @@ public interface EntityFeature {
         RECENT_USE,
         /** The entity must not be evicted. Any thread may ask for this. */
         RESIDENCE,
+        /** The entity has to be evicted as soon as it is not in use, even if the node has room for it. */
+        EVICTION,
         /** A hand-off has to wait a little longer. */
         HAND_OFF_DELAY,
         /** The entity has to write its delivery state before its next input. */
@@ -88,7 +91,10 @@ public interface EntityFeature {
         return false;
     }
 
-    /** Is called when the instance stops. Returns whether the feature goes on to serve the next instance. */
+    /** Is called first when the instance stops, before its open turns are ended. */
+    default void onStopping() {}
+
+    /** Is called last when the instance stops. Returns whether the feature goes on to serve the next instance. */
     default boolean close() {
         return false;
     }

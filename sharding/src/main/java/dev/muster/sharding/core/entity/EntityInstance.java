@@ -3,6 +3,7 @@ package dev.muster.sharding.core.entity;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.FeatureSource;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -18,7 +19,7 @@ import org.slf4j.Logger;
  *
  * <p>Not thread safe: the entity's activation owns it.
  */
-public final class EntityInstance implements EntityStorage.Instance {
+public final class EntityInstance implements EntityStorage.Instance, FeatureSource {
     private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
 
     private final EntityMailbox mailbox;
@@ -41,6 +42,7 @@ public final class EntityInstance implements EntityStorage.Instance {
         this.storage = storage;
         this.turns = new TurnRunner(this);
         this.behavior = typeContext().createBehavior(mailbox.entityId());
+        behavior.setFeatures(this);
         UpdateLog topicLog = behavior.topicLog();
         if (topicLog != null) {
             topicLog.chargeTo(mailbox.entities().budget());
@@ -106,6 +108,11 @@ public final class EntityInstance implements EntityStorage.Instance {
     /** Returns the feature that accepts an output or a piece of work, and creates it if necessary. */
     public EntityFeature featureFor(Object subject) {
         return mailbox.getOrCreateFeature(subject, this);
+    }
+
+    @Override
+    public <F> F getOrCreateFeature(Class<F> type) {
+        return type.cast(featureFor(type));
     }
 
     /** Passes work to the feature that accepts it. */
@@ -216,7 +223,7 @@ public final class EntityInstance implements EntityStorage.Instance {
 
     void close() {
         isClosed = true;
-        behavior.closeResources(thrown -> LOG.warn("{} failed to close a resource", mailbox.label(), thrown));
+        mailbox.forEachFeature(EntityFeature::onStopping);
         behavior.onStopped();
         endRecovery(Result.FAILED);
         turns.close();

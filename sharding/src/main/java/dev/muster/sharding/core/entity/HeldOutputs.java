@@ -22,19 +22,7 @@ final class HeldOutputs {
     }
 
     boolean tryHoldTimer(BehaviorOutput output) {
-        if (output instanceof BehaviorOutput.Schedule timer) {
-            timers.put(timer.key(), output);
-        } else if (output instanceof BehaviorOutput.Repeat timer) {
-            timers.put(timer.key(), output);
-        } else if (output instanceof BehaviorOutput.Cancel cancel) {
-            timers.remove(cancel.key());
-        } else if (output
-                instanceof BehaviorOutput.Follow follow) { // An update could revive the entity, as a timer could.
-            timers.put(new BehaviorOutput.Follow(follow.key(), null), output);
-        } else if (!(output instanceof BehaviorOutput.Passivate)) {
-            return false;
-        }
-        return true;
+        return output.tryHoldWhileDormant(timers);
     }
 
     Collection<BehaviorOutput> timers() {

@@ -2,7 +2,6 @@ package dev.muster.sharding.core.pipe;
 
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
-import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.Turn;
@@ -32,7 +31,8 @@ public final class OwnedSubscriptions implements EntityFeature {
         this.backoffs = backoffs;
         this.instance = instance;
         this.memory = new LiveMemory(instance.mailbox().entities().budget());
-        instance.behavior().addResource(() -> List.copyOf(byKey.keySet()).forEach(this::cancel));
+        instance.getOrCreateFeature(OwnedResources.class)
+                .add(() -> List.copyOf(byKey.keySet()).forEach(this::cancel));
     }
 
     @Override
@@ -45,13 +45,13 @@ public final class OwnedSubscriptions implements EntityFeature {
             return;
         }
         Followed<?> followed = new Followed<>(instance, source, backoffs, () -> cancel(key));
-        boolean hasRoom = byKey.size() < EntityBehavior.MAX_OWNED && memory.hasRoom(BYTES_EACH);
+        boolean hasRoom = byKey.size() < OwnedResources.MAX_OWNED && memory.hasRoom(BYTES_EACH);
         byKey.put(key, followed);
         memory.add(BYTES_EACH);
         if (hasRoom) {
             followed.subscribe();
         } else {
-            followed.onError(new Overloaded(instance.mailbox().label() + " has " + EntityBehavior.MAX_OWNED
+            followed.onError(new Overloaded(instance.mailbox().label() + " has " + OwnedResources.MAX_OWNED
                     + " subscriptions, or its node's memory budget (muster.memory-budget) has no room for another"));
         }
     }

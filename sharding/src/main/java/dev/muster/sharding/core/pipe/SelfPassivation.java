@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.pipe;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
@@ -11,18 +12,37 @@ import java.time.Duration;
 
 /**
  * Evicts an instance that has asked for it, as soon as it is not in use. An eviction is confirmed behind the queued
- * inputs, so none of them changes an instance that is then discarded. Not thread safe.
+ * inputs, and any later handler calls it off, so none of them changes an instance that is then discarded. Not thread safe.
  */
 public final class SelfPassivation implements EntityFeature, FeatureInput {
-    public static final Type TYPE = new Type(BehaviorOutput.Passivate.class::isInstance, SelfPassivation::new);
+    public static final Type TYPE = new Type(
+            subject -> subject instanceof BehaviorOutput.Passivate || subject == SelfPassivation.class,
+            SelfPassivation::new);
 
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final EntityInstance instance;
     private boolean isRetryScheduled;
 
+    /** The {@linkplain EntityBehavior#handlerCount handler count} at the last request, or -1 if there was none. */
+    private long requestedAt = -1;
+
     private SelfPassivation(EntityInstance instance) {
         this.instance = instance;
+    }
+
+    /** Notes that the running code has asked for a passivation, which begins when that code has succeeded. */
+    public static void request(EntityBehavior behavior) {
+        SelfPassivation passivation = behavior.featureFor("passivate()", SelfPassivation.class);
+        if (!behavior.isEvaluatingQuery()) { // The output gets a watched query rejected.
+            passivation.requestedAt = behavior.handlerCount();
+        }
+        behavior.sideEffects().addOutput(new BehaviorOutput.Passivate());
+    }
+
+    @Override
+    public boolean needs(Need need) {
+        return need == Need.EVICTION && requestedAt == instance.behavior().handlerCount();
     }
 
     @Override
@@ -42,7 +62,7 @@ public final class SelfPassivation implements EntityFeature, FeatureInput {
     }
 
     private void evictIfWanted() {
-        if (instance.isClosed() || !instance.behavior().wantsPassivation()) {
+        if (instance.isClosed() || !needs(Need.EVICTION)) {
             return;
         }
         EntityMailbox mailbox = instance.mailbox();

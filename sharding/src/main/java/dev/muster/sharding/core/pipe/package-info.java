@@ -1,4 +1,4 @@
-/** The entity feature that runs pipes and timers. */
+/** The entity features for pipes, timers, subscriptions, resources and {@code passivate()}. */
 @Internal
 @NullMarked
 package dev.muster.sharding.core.pipe;

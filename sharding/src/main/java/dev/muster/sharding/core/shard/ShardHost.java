@@ -10,6 +10,7 @@ import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.outbox.DeliveryProgress;
 import dev.muster.sharding.core.outbox.MessageRelay;
 import dev.muster.sharding.core.outbox.RepairCommand;
+import dev.muster.sharding.core.pipe.OwnedResources;
 import dev.muster.sharding.core.pipe.OwnedSubscriptions;
 import dev.muster.sharding.core.pipe.PipesAndTimers;
 import dev.muster.sharding.core.pipe.SelfPassivation;
@@ -72,6 +73,7 @@ public final class ShardHost {
                         PipesAndTimers.TYPE,
                         Watchers.TYPE,
                         OwnedSubscriptions.type(),
+                        OwnedResources.TYPE,
                         SelfPassivation.TYPE));
         this.activationHost = new Activation.Host(shard, this::onActivationClosed);
         this.epoch = epoch;
