@@ -19,8 +19,8 @@ public sealed interface BehaviorOutput {
     }
 
     /**
-     * Applies this output to those that a dormant entity holds by key until it is revived. Returns false if it has to be
-     * performed at once instead.
+     * Applies this output to those that a dormant entity holds by key until it is revived. Returns false if it has to
+     * be performed at once instead.
      */
     default boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
         return false;

@@ -34,8 +34,8 @@ import org.slf4j.Logger;
  * Runs one entity on the node that owns it. It passes each message of the mailbox to the entity's {@link Lifecycle},
  * which decides when the entity starts, waits and stops, and performs the outputs. The {@link EntityInput} determines
  * how it is queued, handled or refused. The activation itself only forms groups for a {@link Commit}, ignores results
- * for earlier instances, and confirms evictions. It is not an actor, which keeps it small: it runs on the entity executor
- * while it has messages, on one thread at a time.
+ * for earlier instances, and confirms evictions. It is not an actor, which keeps it small: it runs on the entity
+ * executor while it has messages, on one thread at a time.
  *
  * <p>An activation outlives the {@link EntityInstance} that holds the user's object. When a handler fails, the instance
  * is discarded and a new one recovers from storage, while the queued messages stay here. When the entity is inactive
@@ -432,7 +432,7 @@ public final class Activation extends EntityMailbox {
     /** Without a node lease, the tells wait instead, because the outage has probably caused the failure too. */
     private void refuseQueued(Refusal refusal, @Nullable Throwable cause) {
         forEachQueued(input -> {
-            if (hasLease() || !input.offerTo(this::tryHoldForLease)) {
+            if (!input.offerTo(request -> !hasLease() && tryHoldForLease(request))) {
                 input.refuse(this, refusal, cause);
             }
         });

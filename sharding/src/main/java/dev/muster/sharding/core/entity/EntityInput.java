@@ -8,9 +8,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message on its way from an entity's mailbox to its handler. At each step, the input determines how it is treated, so
- * the queues and the {@link Activation} do not test its class. The defaults are those of an {@link InternalInput}, and a
- * {@link RequestInput} overrides them. Both are the mailbox's own list nodes, so they cost no further allocation.
+ * A message on its way from an entity's mailbox to its handler. At each step, the input determines how it is treated,
+ * so the queues and the {@link Activation} do not test its class. The defaults are those of an {@link InternalInput},
+ * and a {@link RequestInput} overrides them. Both are the mailbox's own list nodes, so they cost no further allocation.
  */
 interface EntityInput {
     /** Why an input is not handled. */
@@ -88,7 +88,7 @@ interface EntityInput {
         return null;
     }
 
-    /** Is called when the input is next. Returns false if it has been queued behind a blocked one or dropped as late. */
+    /** Is called when the input is next. Returns false if it now waits behind a blocked one, or was too late. */
     default boolean tryStart(EntityMailbox mailbox) {
         return true;
     }

@@ -44,7 +44,7 @@ class Mailbox {
 
         private long stackedBytes;
 
-        /** Returns the next message and unlinks it, so that a node that waits in the stash keeps no others in memory. */
+        /** Returns the next message and unlinks it, so that a stashed node keeps no others in memory. */
         final @Nullable MessageNode takeNext() {
             MessageNode taken = next;
             next = null;

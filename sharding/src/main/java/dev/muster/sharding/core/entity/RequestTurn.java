@@ -75,8 +75,8 @@ public final class RequestTurn extends Turn {
     }
 
     /**
-     * A query also revives the entity if it does more than reply or reject. A deferred reply may depend on a held timer,
-     * except in a process, which has none before it is started.
+     * A query also revives the entity if it does more than reply or reject. A deferred reply may depend on a held
+     * timer, except in a process, which has none before it is started.
      */
     @Override
     boolean needsRevival() {

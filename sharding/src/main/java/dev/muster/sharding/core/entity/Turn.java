@@ -143,7 +143,7 @@ public class Turn {
         return 0;
     }
 
-    /** Returns whether the handler has asked for a write that has nothing to store, and that has not been skipped yet. */
+    /** Returns whether the handler has left a pending write that has nothing to store. */
     boolean isEmptyWrite() {
         return false;
     }

@@ -12,7 +12,8 @@ import java.time.Duration;
 
 /**
  * Evicts an instance that has asked for it, as soon as it is not in use. An eviction is confirmed behind the queued
- * inputs, and any later handler calls it off, so none of them changes an instance that is then discarded. Not thread safe.
+ * inputs, and any later handler calls it off, so none of them changes an instance that is then discarded.
+ * Not thread safe.
  */
 public final class SelfPassivation implements EntityFeature, FeatureInput {
     public static final Type TYPE = new Type(
