@@ -255,6 +255,7 @@ public final class Shard {
                 editor.add(write);
             }
         }
+        assert hasDataOf(delta, editor.writes) : "joining " + delta.context() + " into " + context + " lost a write";
         CausalContext replaced = delta.replaced();
         forEachWrite(editor.writes, replaced, editor::remove);
         forEachReplacement(replaced, editor::dropReplacement);
@@ -264,7 +265,20 @@ public final class Shard {
             }
         }
         editor.context = context.union(delta.context());
-        return new Joined(editor.toShard(), Collections.unmodifiableSet(editor.changed.keySet()));
+        Shard joined = editor.toShard();
+        assert replaced.isEmpty() || joined.liveDotsIn(replaced).isEmpty()
+                : "the replaced writes " + joined.liveDotsIn(replaced) + " are live in " + joined.context;
+        return new Joined(joined, Collections.unmodifiableSet(editor.changed.keySet()));
+    }
+
+    /** A dot may enter the context only together with its write. */
+    private boolean hasDataOf(Delta delta, SortedTree<Write> added) {
+        for (Write write : delta.writes()) {
+            if (added.find(write) == null && !context.contains(write.dot())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**

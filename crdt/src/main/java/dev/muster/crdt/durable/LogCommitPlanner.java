@@ -71,6 +71,9 @@ public final class LogCommitPlanner {
     /** Records that the most recent commit was stored. */
     public void onCommitted(LogCommit commit) {
         commit.contexts().forEach((shardNumber, context) -> {
+            assert coveredContexts[shardNumber].leq(context)
+                    : "the log of shard " + shardNumber + " went back from " + coveredContexts[shardNumber] + " to "
+                            + context;
             storedContexts[shardNumber] = context;
             coveredContexts[shardNumber] = context;
         });

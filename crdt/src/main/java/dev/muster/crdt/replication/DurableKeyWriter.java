@@ -141,6 +141,7 @@ final class DurableKeyWriter {
             state = Idle.CLOSED;
             hasMerged = false;
         }
+        assert isConsistent() : describeState();
     }
 
     boolean isDurable(Key key) {
@@ -179,6 +180,7 @@ final class DurableKeyWriter {
                     && merging.replayed.isAheadOnlyForDepartedReplicas(keyspace, agreement.memberUids())) {
                 state = new Writing(nowNanos, new LogCommitPlanner(keyspace, merging.replayed));
                 hasMerged = true;
+                assert isConsistent() : describeState();
                 neighbors.values().forEach(neighbor -> neighbor.scheduleSummaryNow(nowNanos));
                 return merging.replayed.mergeInto(keyspace, self.uid());
             }
@@ -271,6 +273,7 @@ final class DurableKeyWriter {
             task = new LogTask.Open();
         }
         isLogTaskRunning = task != null;
+        assert isConsistent() : describeState();
         return task;
     }
 
@@ -326,6 +329,7 @@ final class DurableKeyWriter {
             lastChallengeId--;
             state = new Merging(nowNanos, replayed);
         }
+        assert isConsistent() : describeState();
     }
 
     void onLogAppended(LogCommit commit) {
@@ -335,6 +339,7 @@ final class DurableKeyWriter {
             writing.planner.onCommitted(commit);
             writing.pendingCommit = null;
         }
+        assert isConsistent() : describeState();
     }
 
     /** Closes the log and schedules reopening it with backoff, because its contents are unknown after a failure. */
@@ -343,6 +348,19 @@ final class DurableKeyWriter {
         state = Idle.CLOSED;
         reopenAtNanos = nowNanos
                 + Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS).delayNanos(++consecutiveFailures);
+        assert isConsistent() : describeState();
+    }
+
+    /** Only the log writer uses the log, and it appends only after it has merged what the log contained. */
+    private boolean isConsistent() {
+        return (isLogWriter() || (state == Idle.CLOSED && !hasMerged))
+                && (state != Idle.OPENING || isLogTaskRunning)
+                && (!(state instanceof Writing) || hasMerged);
+    }
+
+    private String describeState() {
+        return self + " of " + durableMembers + " is " + state + ", hasMerged=" + hasMerged + ", isLogTaskRunning="
+                + isLogTaskRunning;
     }
 
     void reportWaits(SlowWaits waits) {

@@ -108,6 +108,12 @@ final class HandOverMerger {
                     shardNumber,
                     current -> KeyExpiry.restoredTimesToLive(
                             shard, current, self, part.delta().writes()));
+            // Its dots keep it from counting again. A hand-over's dead dots are ignored, because no node writes any.
+            assert part.dots()
+                            .subtract(part.delta().dead())
+                            .leq(keyspace.shard(shardNumber).context())
+                    : "merged the hand-over " + part.dots() + " into "
+                            + keyspace.shard(shardNumber).context();
             onMerged.accept(shardNumber, keyspace.shard(shardNumber).context().subtract(before));
         });
         reports.add(new HandOverReport(handOver.replica(), handOver.writeCount(), List.copyOf(incomplete)));

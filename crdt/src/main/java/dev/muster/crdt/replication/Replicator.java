@@ -133,6 +133,8 @@ public final class Replicator {
         expiry.setPrefixes(members.values().stream()
                 .map(MemberCapabilities::expiringPrefixes)
                 .reduce(ExpiringPrefixes.NONE, ExpiringPrefixes::union));
+        assert !neighbors.containsKey(self) && neighbors.size() == nodes.size() - (nodes.contains(self) ? 1 : 0)
+                : self + " has the neighbors " + neighbors.keySet() + " among the members " + nodes;
     }
 
     /** Notes whether a member is reachable or leaving. Call it after {@link #onMembersChanged}. */
@@ -160,6 +162,9 @@ public final class Replicator {
     /** Queues this node's new writes to the shard, which are already in the keyspace, for sending on the next tick. */
     public void onLocalWrite(int shardNumber) {
         long last = keyspace.shard(shardNumber).context().last(self.uid());
+        assert last >= lastAnnouncedSequences[shardNumber]
+                : "shard " + shardNumber + " ends at " + last + " after announcing "
+                        + lastAnnouncedSequences[shardNumber];
         if (last > lastAnnouncedSequences[shardNumber]) {
             CausalContext written = CausalContext.of(self.uid(), lastAnnouncedSequences[shardNumber] + 1, last);
             peers.forEach(peer -> peer.queue.addPending(shardNumber, written));
@@ -466,6 +471,9 @@ public final class Replicator {
             CausalContext dots = shardDelta.delta().context();
             fetches.onDelta(nowNanos, from, shardDelta.shard(), shardDelta.delta());
             keyspace.join(shardDelta.shard(), shardDelta.delta());
+            assert dots.leq(keyspace.shard(shardDelta.shard()).context())
+                    : "acknowledging " + dots + " with only "
+                            + keyspace.shard(shardDelta.shard()).context();
             from.queue.markSeen(shardDelta.shard(), dots);
             if (isRelaying) {
                 CausalContext newDots = dots.subtract(notToRelay);

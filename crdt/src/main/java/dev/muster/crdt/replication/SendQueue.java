@@ -202,6 +202,7 @@ final class SendQueue {
         }
         inFlight.clear();
         inFlightBytes = 0;
+        assert isWindowConsistent() : describeWindow();
     }
 
     /** Handles an acknowledgment, and returns whether it has ended a stall. */
@@ -221,6 +222,7 @@ final class SendQueue {
             batch.parts.forEach(this::onDelivered);
             retransmitAtNanos = isOldest ? nowNanos + retransmitBackoff.delayNanos(missedAcks + 1) : retransmitAtNanos;
         }
+        assert isWindowConsistent() : describeWindow();
         return wasStalled && missedAcks == 0;
     }
 
@@ -262,7 +264,20 @@ final class SendQueue {
             builder.deltas.sort(Comparator.comparingInt(ShardDelta::shard));
             batches.add(new Deltas(lastBatchId, builder.deltas));
         }
+        assert isWindowConsistent() : describeWindow();
         return batches;
+    }
+
+    /** Every batch counts at least one byte, and the overdue batches are older than those in flight. */
+    private boolean isWindowConsistent() {
+        return overdue.size() <= MAX_OVERDUE_BATCHES
+                && (inFlight.isEmpty()
+                        ? inFlightBytes == 0
+                        : inFlightBytes >= inFlight.size() && overdue.ceilingKey(inFlight.firstKey()) == null);
+    }
+
+    private String describeWindow() {
+        return inFlightBytes + " bytes in flight in " + inFlight.keySet() + ", overdue " + overdue.keySet();
     }
 
     /** Continues after the last shard of the previous batch, so that busy shards cannot starve the later ones. */
@@ -329,6 +344,9 @@ final class SendQueue {
         }
 
         private void add(Part part, Delta delta, long cost) {
+            assert part.context.leq(keyspace.shard(part.shard).context())
+                    : "sending " + part.context + " with only "
+                            + keyspace.shard(part.shard).context();
             parts.add(part);
             deltas.add(new ShardDelta(part.shard, delta));
             bytes += Math.max(1, cost);

@@ -117,6 +117,9 @@ final class ShardTransfer {
             return null;
         }
         Step step = isFirstStage ? nextRecordedStep(seen, maxBytes) : nextRangeStep(seen, maxBytes);
+        assert step.dots.leq(unacknowledged) : "sending " + step.dots + " ahead of the stage " + unacknowledged;
+        assert version.liveDotsIn(step.delta.dead()).isEmpty()
+                : "sending the live writes " + version.liveDotsIn(step.delta.dead()) + " as dead";
         unsent = unsent.subtract(step.dots);
         return step;
     }
