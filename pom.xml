@@ -506,6 +506,7 @@
               dev.muster.runtime.shutdown,
               dev.muster.runtime.startup,
               dev.muster.runtime.store,
+              dev.muster.runtime.tls,
               dev.muster.runtime.view,
               dev.muster.sharding.bridge,
               dev.muster.sharding.bridge.startup,

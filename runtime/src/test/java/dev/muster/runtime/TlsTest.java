@@ -1,11 +1,11 @@
 package dev.muster.runtime;
 
-import static dev.muster.runtime.join.TestCertificates.PASSWORD;
+import static dev.muster.runtime.tls.TestCertificates.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.runtime.join.PeerCertificates;
-import dev.muster.runtime.join.TestCertificates;
+import dev.muster.runtime.tls.PeerCertificates;
+import dev.muster.runtime.tls.TestCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;

@@ -106,7 +106,8 @@ class ArchitectureTest {
         "crdt, replication",
         "crdt, presence",
         "persistence, plugin",
-        "runtime, join"
+        "runtime, join",
+        "runtime, tls"
     })
     void modules_do_not_use_the_internals_of_other_modules(String module, String capability) {
         noClasses()

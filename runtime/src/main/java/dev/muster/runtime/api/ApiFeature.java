@@ -10,7 +10,7 @@ import dev.muster.runtime.feature.MetricList;
 import dev.muster.runtime.feature.NodeFeature;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
-import dev.muster.runtime.join.ServerCertificates;
+import dev.muster.runtime.tls.ServerCertificates;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import java.io.IOException;

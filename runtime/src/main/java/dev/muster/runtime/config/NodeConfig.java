@@ -24,7 +24,7 @@ import dev.muster.runtime.join.CompressedLines;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
-import dev.muster.runtime.join.PeerCertificates;
+import dev.muster.runtime.tls.PeerCertificates;
 import dev.muster.runtime.join.RelayedWitness;
 import dev.muster.runtime.join.UpgradeGuard;
 import dev.muster.runtime.log.PekkoLog;

@@ -1,7 +1,4 @@
-/**
- * Joins a node to its cluster: the compatibility checks before a join, the join itself, and the TLS certificates with
- * which nodes authenticate each other.
- */
+/** Joins a node to its cluster: the compatibility checks before a join, and the join itself. */
 @Internal
 @NullMarked
 package dev.muster.runtime.join;

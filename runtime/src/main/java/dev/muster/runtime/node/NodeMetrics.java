@@ -15,7 +15,7 @@ import dev.muster.runtime.feature.MetricList;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.SubscriptionCounts;
-import dev.muster.runtime.join.NodeCertificates;
+import dev.muster.runtime.tls.NodeCertificates;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.web.EventStream;

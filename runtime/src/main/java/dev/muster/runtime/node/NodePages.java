@@ -11,7 +11,7 @@ import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.http.SocketPolicy;
-import dev.muster.runtime.join.ServerCertificates;
+import dev.muster.runtime.tls.ServerCertificates;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.NodeRoutes;

@@ -8,7 +8,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.provider.CheckedStore;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.join.TlsStores;
+import dev.muster.runtime.tls.TlsStores;
 import dev.muster.runtime.store.NodeStore;
 import java.io.IOException;
 import java.net.BindException;

@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.marker.GuardedBy;

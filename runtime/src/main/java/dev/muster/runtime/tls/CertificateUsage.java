@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;

@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;

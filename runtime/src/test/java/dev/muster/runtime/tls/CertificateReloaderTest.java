@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

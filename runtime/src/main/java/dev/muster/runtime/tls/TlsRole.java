@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 /** What a set of TLS files is used for, which determines its settings and who has to accept its certificate. */
 enum TlsRole {

@@ -1,4 +1,4 @@
-package dev.muster.runtime.join;
+package dev.muster.runtime.tls;
 
 import org.jspecify.annotations.Nullable;
 
