@@ -498,10 +498,10 @@
               dev.muster.runtime.feature,
               dev.muster.runtime.join,
               dev.muster.runtime.kit,
-              dev.muster.runtime.log,
               dev.muster.runtime.memory,
               dev.muster.runtime.node,
               dev.muster.runtime.overload,
+              dev.muster.runtime.pekko,
               dev.muster.runtime.schedule,
               dev.muster.runtime.shutdown,
               dev.muster.runtime.startup,
@@ -539,6 +539,7 @@
               dev.muster.sharding.foundation.threads,
               dev.muster.sharding.foundation.watch,
               dev.muster.sharding.limit,
+              dev.muster.sharding.pekko,
               dev.muster.sharding.spi,
               dev.muster.sharding.testkit,
               dev.muster.sharding.testkit.simulation,
@@ -555,6 +556,7 @@
               dev.muster.testkit.filter,
               dev.muster.testkit.limits,
               dev.muster.testkit.network,
+              dev.muster.testkit.pekko,
               dev.muster.testkit.stall</excludePackageNames>
             <notimestamp>true</notimestamp>
             <quiet>true</quiet>

@@ -19,7 +19,7 @@ import dev.muster.testkit.FaultInForce;
 import dev.muster.testkit.NodeSetup;
 import dev.muster.testkit.PlanRun;
 import dev.muster.testkit.history.History;
-import dev.muster.testkit.network.ArteryConnections;
+import dev.muster.testkit.pekko.ArteryConnections;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

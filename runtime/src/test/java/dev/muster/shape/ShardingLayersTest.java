@@ -22,8 +22,9 @@ class ShardingLayersTest {
     /** What each package may use, from the lowest layer up. {@code group.*} stands for all packages of a group. */
     private static final Map<String, List<String>> PACKAGES = parse("""
             spi:
+            pekko:
             foundation.schema:
-            foundation.codec:        spi foundation.schema
+            foundation.codec:        spi foundation.schema pekko.ProtobufMessage
             foundation.json:         foundation.codec foundation.schema
             foundation.memory:       foundation.codec
             foundation.observation:  foundation.codec
@@ -35,10 +36,11 @@ class ShardingLayersTest {
             foundation.subscription: foundation.request foundation.threads foundation.watch
             threads:                 foundation.threads
             core.lifecycle:
-            core.journal:            foundation.*
+            core.journal:            foundation.* pekko
             core.delivery:           foundation.* core.journal
             core.behavior:           foundation.* spi core.delivery
             core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
+            core.storage:            pekko.PluginValues
             core.keyed:              foundation.* core.behavior core.delivery
             core.entity:             foundation.* core.behavior core.delivery core.journal core.keyed
             core.entity:             core.lifecycle core.storage
@@ -53,12 +55,13 @@ class ShardingLayersTest {
             workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga
             cluster.transport:       foundation.*
             cluster.release:         foundation.* core.journal core.storage workflow
-            cluster.placement:       foundation.* cluster.release
+            cluster.placement:       foundation.* pekko cluster.release
             cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
-            cluster.routing:         spi.WorkflowStart
+            cluster.routing:         spi.WorkflowStart pekko
             bridge:                  foundation.* spi core.* limit workflow.* cluster.*
-            bridge.startup:          foundation.* core.* limit workflow.* cluster.* bridge
+            bridge.startup:          foundation.* pekko core.* limit workflow.* cluster.* bridge
             testkit.simulation:      foundation.* core.* limit workflow.* cluster.release cluster.routing bridge
+            testkit.simulation:      pekko.PluginValues
             testkit:                 foundation.* spi core.* workflow testkit.simulation
             """);
 

@@ -1,5 +1,6 @@
 package dev.muster.testkit.filter;
 
+import dev.muster.testkit.pekko.ArteryFilter;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -10,7 +11,6 @@ import org.apache.pekko.actor.ExtensionIdProvider;
  * does nothing unless Artery is in test mode.
  */
 public final class FilterExtension extends AbstractExtensionId<Extension> implements ExtensionIdProvider {
-    static final String TEST_MODE = "pekko.remote.artery.advanced.test-mode";
     static final String OUTBOUND = "muster.testkit.filter.outbound";
     static final String INBOUND = "muster.testkit.filter.inbound";
 
@@ -25,8 +25,8 @@ public final class FilterExtension extends AbstractExtensionId<Extension> implem
     @Override
     public Extension createExtension(ExtendedActorSystem system) {
         var config = system.settings().config();
-        if (config.hasPath(TEST_MODE) && config.getBoolean(TEST_MODE)) {
-            ArteryFilter.applyCuts(system, new NodeCuts(config.getStringList(OUTBOUND), config.getStringList(INBOUND)));
+        if (config.hasPath(ArteryFilter.TEST_MODE) && config.getBoolean(ArteryFilter.TEST_MODE)) {
+            ArteryFilter.applyCuts(system, config.getStringList(OUTBOUND), config.getStringList(INBOUND));
         }
         return new Extension() {};
     }

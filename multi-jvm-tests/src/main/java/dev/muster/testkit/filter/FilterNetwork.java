@@ -8,6 +8,7 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
 import dev.muster.runtime.Node;
+import dev.muster.testkit.pekko.ArteryFilter;
 import dev.muster.testkit.process.RemoteAction;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -105,7 +106,7 @@ public final class FilterNetwork implements FaultyNetwork {
     public synchronized Map<String, String> configOverrides(String name) {
         NodeCuts nodeCuts = NodeCuts.forNode(name, cuts, attachments);
         Map<String, String> overrides = new TreeMap<>();
-        overrides.put(FilterExtension.TEST_MODE, "on");
+        overrides.put(ArteryFilter.TEST_MODE, "on");
         putList(overrides, FilterExtension.OUTBOUND, nodeCuts.outbound());
         putList(overrides, FilterExtension.INBOUND, nodeCuts.inbound());
         return overrides;
@@ -154,7 +155,7 @@ public final class FilterNetwork implements FaultyNetwork {
     private void sendCuts(String name, NodeCuts nodeCuts) {
         calls.runOnNode(name, node -> {
             if (Adapter.toClassic(node.system()) instanceof ExtendedActorSystem system) {
-                ArteryFilter.applyCuts(system, nodeCuts);
+                ArteryFilter.applyCuts(system, nodeCuts.outbound(), nodeCuts.inbound());
             }
         });
         outdated.remove(name);

@@ -43,8 +43,4 @@ record NodeCuts(List<String> outbound, List<String> inbound) implements Serializ
         }
         return attachment.address();
     }
-
-    boolean isEmpty() {
-        return outbound.isEmpty() && inbound.isEmpty();
-    }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.testkit.pekko.ArteryFilter;
 import java.io.Serializable;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -49,7 +50,7 @@ class ArteryFilterTest {
         }
 
         void hold(List<String> outbound, List<String> inbound) {
-            ArteryFilter.applyCuts(system, new NodeCuts(outbound, inbound));
+            ArteryFilter.applyCuts(system, outbound, inbound);
         }
     }
 

@@ -6,6 +6,7 @@ import dev.muster.runtime.admin.AdminReports;
 import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
+import dev.muster.runtime.pekko.ShardAllocationReader;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityType;

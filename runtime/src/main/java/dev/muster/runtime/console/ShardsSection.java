@@ -1,6 +1,7 @@
 package dev.muster.runtime.console;
 
 import dev.muster.runtime.feature.ConsoleSection;
+import dev.muster.runtime.pekko.ShardAllocationReader;
 import dev.muster.sharding.EntityType;
 import java.util.Comparator;
 import java.util.List;

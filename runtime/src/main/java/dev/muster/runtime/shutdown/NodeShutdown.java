@@ -1,6 +1,7 @@
 package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.runtime.pekko.ActorSystems;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -9,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 
@@ -92,7 +92,7 @@ public final class NodeShutdown {
                 timeout.toNanos() * 3 / 4,
                 "Failed to leave the cluster gracefully; terminating the actor system anyway");
         // terminate() would wait for the coordinated shutdown, which may just have timed out.
-        ((ExtendedActorSystem) system.classicSystem()).finalTerminate();
+        ActorSystems.terminateNow(system);
         awaitTermination(system, deadlineNanos - System.nanoTime());
         if (wasInterrupted) {
             Thread.currentThread().interrupt();

@@ -12,7 +12,7 @@ import dev.muster.runtime.Profile;
 import dev.muster.runtime.Tally;
 import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.JoinCheck;
-import dev.muster.runtime.log.PekkoLog;
+import dev.muster.runtime.pekko.PekkoLog;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import java.time.Duration;

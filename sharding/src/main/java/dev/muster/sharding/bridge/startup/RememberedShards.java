@@ -1,13 +1,9 @@
 package dev.muster.sharding.bridge.startup;
 
-import static scala.jdk.javaapi.CollectionConverters.asScala;
-
 import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.sharding.pekko.RememberEntitiesFormat;
 import java.util.Collection;
 import java.util.List;
-import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesCoordinatorStore;
-import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesCoordinatorStore.MigrationMarker$;
-import org.apache.pekko.cluster.sharding.internal.EventSourcedRememberEntitiesShardStore.EntitiesStarted;
 
 /**
  * Writes the journals from which Pekko Cluster Sharding restarts the shards of a type that remembers its entities. The
@@ -19,23 +15,22 @@ final class RememberedShards {
 
     /** Makes the next cluster start exactly these shards without waiting for a request. Blocks; idempotent. */
     static void replace(StoreScanner scanner, SystemStore store, String type, Collection<Integer> shards) {
-        String coordinatorId = "/sharding/" + type + "Coordinator";
+        String coordinatorId = RememberEntitiesFormat.coordinatorJournalId(type);
         if (shards.isEmpty() && !scanner.hasEvents(coordinatorId)) {
             return;
         }
         List<String> names = shards.stream().map(String::valueOf).toList();
         scanner.forEachInParallel(names, shard -> {
-            try (ShardListWriter writer = new ShardListWriter(store, "/sharding/" + type + "Shard/" + shard)) {
+            try (ShardListWriter writer =
+                    new ShardListWriter(store, RememberEntitiesFormat.shardJournalId(type, shard))) {
                 writer.acquireFence();
-                writer.append(new EntitiesStarted(asScala(List.of(shard)).toSet()));
+                writer.append(RememberEntitiesFormat.entityStartedEvent(shard));
             }
         });
         try (ShardListWriter writer = new ShardListWriter(store, coordinatorId)) {
             writer.acquireFence();
             writer.replace(
-                    MigrationMarker$.MODULE$,
-                    new EventSourcedRememberEntitiesCoordinatorStore.State(
-                            asScala(names).toSet(), true));
+                    RememberEntitiesFormat.emptyCoordinatorEvent(), RememberEntitiesFormat.coordinatorSnapshot(names));
         }
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
+import dev.muster.sharding.pekko.BatchAllocationStrategy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -42,7 +43,8 @@ import scala.jdk.javaapi.FutureConverters;
  * host addresses. The shard coordinator calls it on its own thread. If no region can be chosen, the returned future
  * fails and Pekko retries.
  */
-public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy {
+public final class ConsistentHashAllocation extends ShardCoordinator.AbstractShardAllocationStrategy
+        implements BatchAllocationStrategy {
     private static final Logger LOG = OneLineLogger.of(ConsistentHashAllocation.class);
     private static final Set<MemberStatus> UP_STATUSES =
             Set.of(MemberStatus.up(), MemberStatus.shuttingDown(), MemberStatus.shutDown());
@@ -99,6 +101,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * Chooses a region for each of the unassigned shards. Returns an empty map in the cases where
      * {@link #allocateShard} would wait or fail.
      */
+    @Override
     public Map<String, ActorRef> allocateShards(Set<String> shardIds, Map<ActorRef, IndexedSeq<String>> allocations) {
         boolean mayPlace = lease.othersEnded().toCompletableFuture().isDone();
         // The journal may remember shards from a cluster that was configured with more shards.
@@ -112,6 +115,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * {@link PlacementPolicy#shouldPreallocateAll}. None are allocated during planned moves, because they would take
      * the room on the targets.
      */
+    @Override
     public List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations) {
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, allocations));
@@ -122,7 +126,8 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                 : List.of();
     }
 
-    List<String> allShards() {
+    @Override
+    public List<String> allShards() {
         return IntStream.range(0, policy.shards()).mapToObj(Integer::toString).toList();
     }
 

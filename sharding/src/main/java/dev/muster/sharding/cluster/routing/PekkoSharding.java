@@ -6,7 +6,7 @@ import dev.muster.membership.downing.ShardRegions;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
-import dev.muster.sharding.cluster.placement.CoordinatorSingleton;
+import dev.muster.sharding.pekko.CoordinatorSingleton;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

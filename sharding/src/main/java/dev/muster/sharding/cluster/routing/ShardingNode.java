@@ -240,7 +240,9 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         }
         List<Member> hosts = otherAvailableHosts(region.typeContext().typeName());
         if (hosts.isEmpty()) {
-            return region.isHosting() ? region.pekkoRegion() : system.provider().ignoreRef();
+            return region.isHosting()
+                    ? region.pekkoRegion()
+                    : Adapter.toClassic(Adapter.toTyped(system).ignoreRef());
         }
         return controlActorOf(idOf(
                 hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())).uniqueAddress()));

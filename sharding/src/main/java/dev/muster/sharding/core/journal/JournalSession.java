@@ -6,6 +6,7 @@ import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.membership.store.SnapshotRange;
+import dev.muster.sharding.pekko.PluginValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;

@@ -5,6 +5,7 @@ import dev.muster.membership.store.SnapshotRange;
 import dev.muster.membership.store.Store;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.pekko.PluginStore;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

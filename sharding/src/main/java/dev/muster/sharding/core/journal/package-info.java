@@ -1,6 +1,4 @@
-/**
- * An actor system's access to its store: the limits on its use, journal sessions, and the adapter for Pekko's plugins.
- */
+/** An actor system's access to its store: the limits on its use, and journal sessions. */
 @Internal
 @NullMarked
 package dev.muster.sharding.core.journal;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.sharding.pekko.ProtobufMessage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,9 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.protobufv3.internal.ByteString;
-import org.apache.pekko.protobufv3.internal.CodedInputStream;
-import org.apache.pekko.protobufv3.internal.UnknownFieldSet;
 
 /**
  * The information about a Kotlin class that Java reflection lacks, parsed from its {@code kotlin.Metadata} annotation
@@ -46,6 +44,7 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
     private static final int ARGUMENT_TYPE = 2;
     private static final int ARGUMENT_TYPE_ID = 3;
 
+    // Absent flags are read as 0. They have a default value, but it sets none of these bits.
     private static final int MODALITY_MASK = 3 << 4;
     private static final int MODALITY_SEALED = 3 << 4;
     private static final int CLASS_KIND_MASK = 7 << 6;
@@ -112,8 +111,8 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
                 return new KotlinMetadata(Kind.OTHER, List.of(), List.of());
             }
             InputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
-            UnknownFieldSet.newBuilder().mergeDelimitedFrom(in);
-            return parse(UnknownFieldSet.parseFrom(in), (String[]) readAnnotationElement(annotation, "d2"));
+            ProtobufMessage.skipDelimited(in);
+            return parse(ProtobufMessage.parse(in), (String[]) readAnnotationElement(annotation, "d2"));
         } catch (IOException | ReflectiveOperationException | IndexOutOfBoundsException unreadable) {
             throw new IllegalArgumentException(
                     "Failed to read the Kotlin metadata of " + type.getName() + "; annotate the class with @JvmRecord",
@@ -126,24 +125,21 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return annotation.annotationType().getMethod(name).invoke(annotation);
     }
 
-    private static KotlinMetadata parse(UnknownFieldSet type, String[] strings) throws IOException {
+    private static KotlinMetadata parse(ProtobufMessage type, String[] strings) throws IOException {
         List<Parameter> parameters = new ArrayList<>();
-        for (UnknownFieldSet constructor : readMessageFields(type, CLASS_CONSTRUCTOR)) {
-            if ((readIntField(constructor, CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
-                for (UnknownFieldSet parameter : readMessageFields(constructor, CONSTRUCTOR_PARAMETER)) {
+        for (ProtobufMessage constructor : type.readMessages(CLASS_CONSTRUCTOR)) {
+            if ((constructor.readInt(CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
+                for (ProtobufMessage parameter : constructor.readMessages(CONSTRUCTOR_PARAMETER)) {
                     parameters.add(parseParameter(parameter, type, strings));
                 }
             }
         }
         List<String> subclasses = new ArrayList<>();
-        for (ByteString packed : type.getField(CLASS_SEALED_SUBCLASS).getLengthDelimitedList()) {
-            CodedInputStream indexes = packed.newCodedInput();
-            while (!indexes.isAtEnd()) {
-                subclasses.add(toBinaryName(strings[indexes.readInt32()]));
-            }
+        for (int index : type.readPackedInts(CLASS_SEALED_SUBCLASS)) {
+            subclasses.add(toBinaryName(strings[index]));
         }
         return new KotlinMetadata(
-                parseKind(readIntField(type, CLASS_FLAGS)), List.copyOf(parameters), List.copyOf(subclasses));
+                parseKind(type.readInt(CLASS_FLAGS)), List.copyOf(parameters), List.copyOf(subclasses));
     }
 
     private static Kind parseKind(int flags) {
@@ -158,30 +154,32 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return (flags & MODALITY_MASK) == MODALITY_SEALED && classKind != CLASS_KIND_ENUM ? Kind.SEALED : Kind.OTHER;
     }
 
-    private static Parameter parseParameter(UnknownFieldSet parameter, UnknownFieldSet owner, String[] strings)
+    private static Parameter parseParameter(ProtobufMessage parameter, ProtobufMessage owner, String[] strings)
             throws IOException {
-        UnknownFieldSet type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
+        ProtobufMessage type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
         boolean isClass = type.hasField(TYPE_CLASS_NAME);
         return new Parameter(
-                strings[readIntField(parameter, PARAMETER_NAME)],
-                isClass ? toBinaryName(strings[readIntField(type, TYPE_CLASS_NAME)]) : "",
-                !isClass || readIntField(type, TYPE_NULLABLE) != 0,
-                (readIntField(parameter, PARAMETER_FLAGS) & HAS_DEFAULT) != 0,
+                strings[parameter.readInt(PARAMETER_NAME)],
+                isClass ? toBinaryName(strings[type.readInt(TYPE_CLASS_NAME)]) : "",
+                !isClass || type.readInt(TYPE_NULLABLE) != 0,
+                (parameter.readInt(PARAMETER_FLAGS) & HAS_DEFAULT) != 0,
                 parseNullability(type, owner));
     }
 
     /** A type is either stored in place or referenced by its index in the class's type table. */
-    private static UnknownFieldSet readType(UnknownFieldSet message, int typeField, int idField, UnknownFieldSet owner)
+    private static ProtobufMessage readType(ProtobufMessage message, int typeField, int idField, ProtobufMessage owner)
             throws IOException {
         return message.hasField(typeField)
-                ? readMessageFields(message, typeField).get(0)
-                : readMessageFields(readMessageFields(owner, CLASS_TYPE_TABLE).get(0), TYPE_TABLE_TYPE)
-                        .get(readIntField(message, idField));
+                ? message.readMessages(typeField).get(0)
+                : owner.readMessages(CLASS_TYPE_TABLE)
+                        .get(0)
+                        .readMessages(TYPE_TABLE_TYPE)
+                        .get(message.readInt(idField));
     }
 
-    private static Nullability parseNullability(UnknownFieldSet type, UnknownFieldSet owner) throws IOException {
+    private static Nullability parseNullability(ProtobufMessage type, ProtobufMessage owner) throws IOException {
         List<Nullability> arguments = new ArrayList<>();
-        for (UnknownFieldSet argument : readMessageFields(type, TYPE_ARGUMENT)) {
+        for (ProtobufMessage argument : type.readMessages(TYPE_ARGUMENT)) {
             boolean isStar = !argument.hasField(ARGUMENT_TYPE) && !argument.hasField(ARGUMENT_TYPE_ID);
             arguments.add(
                     isStar
@@ -189,34 +187,17 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
                             : parseNullability(readType(argument, ARGUMENT_TYPE, ARGUMENT_TYPE_ID, owner), owner));
         }
         int typeParameter = type.hasField(TYPE_PARAMETER_REFERENCE)
-                ? readMessageFields(owner, CLASS_TYPE_PARAMETER).stream()
-                        .map(parameter -> readIntField(parameter, TYPE_PARAMETER_ID))
+                ? owner.readMessages(CLASS_TYPE_PARAMETER).stream()
+                        .map(parameter -> parameter.readInt(TYPE_PARAMETER_ID))
                         .toList()
-                        .indexOf(readIntField(type, TYPE_PARAMETER_REFERENCE))
+                        .indexOf(type.readInt(TYPE_PARAMETER_REFERENCE))
                 : -1;
-        return new Nullability(readIntField(type, TYPE_NULLABLE) != 0, List.copyOf(arguments), typeParameter);
+        return new Nullability(type.readInt(TYPE_NULLABLE) != 0, List.copyOf(arguments), typeParameter);
     }
 
     /** Converts {@code La/Outer$Inner;} or {@code a/Outer.Inner} to {@code a.Outer$Inner}. */
     private static String toBinaryName(String name) {
         String path = name.endsWith(";") ? name.substring(1, name.length() - 1) : name;
         return path.replace('.', '$').replace('/', '.');
-    }
-
-    /**
-     * Returns 0 for an absent field. Absent flags have a default value, but it sets none of the bits that are used
-     * here.
-     */
-    private static int readIntField(UnknownFieldSet message, int field) {
-        List<Long> values = message.getField(field).getVarintList();
-        return values.isEmpty() ? 0 : values.get(0).intValue();
-    }
-
-    private static List<UnknownFieldSet> readMessageFields(UnknownFieldSet message, int field) throws IOException {
-        List<UnknownFieldSet> messages = new ArrayList<>();
-        for (ByteString bytes : message.getField(field).getLengthDelimitedList()) {
-            messages.add(UnknownFieldSet.parseFrom(bytes));
-        }
-        return messages;
     }
 }

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
-import dev.muster.sharding.core.journal.PluginValues;
 import dev.muster.sharding.core.journal.StubStore;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.pekko.PluginValues;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

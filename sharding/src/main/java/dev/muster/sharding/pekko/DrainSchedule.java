@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.placement;
+package dev.muster.sharding.pekko;
 
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;

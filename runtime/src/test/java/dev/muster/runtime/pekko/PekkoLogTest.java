@@ -1,4 +1,4 @@
-package dev.muster.runtime.log;
+package dev.muster.runtime.pekko;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;

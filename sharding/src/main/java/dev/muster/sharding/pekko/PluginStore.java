@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.journal;
+package dev.muster.sharding.pekko;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.marker.GuardedBy;
@@ -106,7 +106,7 @@ public final class PluginStore implements Store {
     }
 
     /** Pekko implements {@code snapshot-is-optional} in its persistent actor, so a plugin still reports the failure. */
-    boolean isSnapshotOptional() {
+    public boolean isSnapshotOptional() {
         return Persistence.get(system).configFor(snapshotPlugin()).getBoolean("snapshot-is-optional");
     }
 
@@ -128,7 +128,7 @@ public final class PluginStore implements Store {
 
     /** Throws {@link IllegalArgumentException} if the actor system has no durable state store. */
     @SuppressWarnings("unchecked") // A class literal cannot carry the store's type argument.
-    DurableStateUpdateStore<Object> getOrStartStatePlugin() {
+    public DurableStateUpdateStore<Object> getOrStartStatePlugin() {
         DurableStateUpdateStore<Object> plugin = statePlugin;
         if (plugin == null) {
             plugin = DurableStateStoreRegistry.get(system).getDurableStateStoreFor(DurableStateUpdateStore.class, "");

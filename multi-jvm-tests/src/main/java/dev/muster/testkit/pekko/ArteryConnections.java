@@ -1,4 +1,4 @@
-package dev.muster.testkit.network;
+package dev.muster.testkit.pekko;
 
 import dev.muster.faults.ConnectionType;
 import java.net.InetSocketAddress;

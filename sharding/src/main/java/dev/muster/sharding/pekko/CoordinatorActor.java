@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.placement;
+package dev.muster.sharding.pekko;
 
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
@@ -69,7 +69,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
-    private final ConsistentHashAllocation allocation;
+    private final BatchAllocationStrategy allocation;
     private final FiniteDuration handOffTimeout;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
@@ -90,7 +90,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     CoordinatorActor(
             String typeName,
             ClusterShardingSettings settings,
-            ConsistentHashAllocation allocation,
+            BatchAllocationStrategy allocation,
             ActorRef replicator,
             int majorityMinCap,
             Option<RememberEntitiesProvider> rememberedShards) {

@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.placement;
+package dev.muster.sharding.pekko;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.downing.LeaseCheckedScope;
@@ -55,7 +55,7 @@ public final class CoordinatorSingleton {
             ActorSystem system,
             String typeName,
             ClusterShardingSettings settings,
-            ConsistentHashAllocation allocation) {
+            BatchAllocationStrategy allocation) {
         if (!Version.current().startsWith(SUPPORTED_PEKKO_VERSION_PREFIX)
                 || settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
@@ -87,10 +87,7 @@ public final class CoordinatorSingleton {
     }
 
     private static Option<RememberEntitiesProvider> rememberedShards(
-            ActorSystem system,
-            String typeName,
-            ClusterShardingSettings settings,
-            ConsistentHashAllocation allocation) {
+            ActorSystem system, String typeName, ClusterShardingSettings settings, BatchAllocationStrategy allocation) {
         if (!settings.rememberEntities()) {
             return Option.empty();
         }

@@ -1,4 +1,4 @@
-package dev.muster.runtime.console;
+package dev.muster.runtime.pekko;
 
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The alternatives are worse: a node's routing table covers only the shards that it has sent to, and querying the
  * members would load all of them and fail while one is unreachable. Thread safe.
  */
-final class ShardAllocationReader {
+public final class ShardAllocationReader {
     private static final String REPLICATOR = "/system/sharding/replicator";
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(10);
     private static final long MAX_WAIT_MILLIS = 200;
@@ -36,7 +36,7 @@ final class ShardAllocationReader {
     private final ActorSystem<?> system;
     private final Map<String, SortedMap<String, List<Integer>>> allocationsByType = new ConcurrentHashMap<>();
 
-    ShardAllocationReader(ActorSystem<?> system) {
+    public ShardAllocationReader(ActorSystem<?> system) {
         this.system = system;
     }
 
@@ -45,7 +45,7 @@ final class ShardAllocationReader {
      * {@value #MAX_WAIT_MILLIS} ms, and uses the previous result for a type whose reply is late. A type is omitted if
      * it has no result yet, or if the application has configured Pekko's sharding with a role or another state store.
      */
-    Map<String, SortedMap<String, List<Integer>>> readAllocations(List<String> types) {
+    public Map<String, SortedMap<String, List<Integer>>> readAllocations(List<String> types) {
         Config sharding = system.settings().config().getConfig("pekko.cluster.sharding");
         if (sharding.getString("role").isEmpty()
                 && sharding.getString("state-store-mode").equals("ddata")) {

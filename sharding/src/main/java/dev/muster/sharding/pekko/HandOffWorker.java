@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.placement;
+package dev.muster.sharding.pekko;
 
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 

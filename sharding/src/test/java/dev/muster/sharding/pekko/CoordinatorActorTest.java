@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.placement;
+package dev.muster.sharding.pekko;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -6,6 +6,8 @@ import static scala.jdk.javaapi.CollectionConverters.asJava;
 
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
+import dev.muster.sharding.cluster.placement.ShardBalancing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

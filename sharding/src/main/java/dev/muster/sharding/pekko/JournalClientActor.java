@@ -1,4 +1,4 @@
-package dev.muster.sharding.core.journal;
+package dev.muster.sharding.pekko;
 
 import dev.muster.membership.store.RejectedWriteException;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.muster.testkit.filter;
+package dev.muster.testkit.pekko;
 
 import java.lang.reflect.Field;
 import java.util.Comparator;
@@ -22,9 +22,11 @@ import scala.math.Ordering$;
  * <p>Artery has a test stage on each inbound and outbound stream, and both check one shared state for whether the peer
  * is blackholed. Pekko's own command for changing that state therefore always cuts both directions. To cut only one,
  * this class installs by reflection a set whose membership test inspects the call stack to find out which stage is
- * calling. The position of the stages determines what still passes a cut; see {@link FilterNetwork}.
+ * calling. The position of the stages determines what still passes a cut; see {@code FilterNetwork}.
  */
-final class ArteryFilter {
+public final class ArteryFilter {
+    public static final String TEST_MODE = "pekko.remote.artery.advanced.test-mode";
+
     private static final String INBOUND_STAGE = "org.apache.pekko.remote.artery.InboundTestStage";
     private static final String OUTBOUND_STAGE = "org.apache.pekko.remote.artery.OutboundTestStage";
     /** Deep enough to reach the stage through the frames of the shared state and Scala's tree set. */
@@ -34,23 +36,27 @@ final class ArteryFilter {
 
     private ArteryFilter() {}
 
-    /** Replaces the cuts of {@code system}. They are in effect when this method returns. */
-    static void applyCuts(ExtendedActorSystem system, NodeCuts cuts) {
+    /**
+     * Replaces the cuts of {@code system}, which name peers as {@code host:port}. They are in effect when this method
+     * returns.
+     */
+    public static void applyCuts(ExtendedActorSystem system, List<String> outbound, List<String> inbound) {
         Address self = system.provider().getDefaultAddress();
-        testStateOf(system).set(new TestState(blackholes(self, cuts), Option.empty()));
+        testStateOf(system).set(new TestState(blackholes(self, outbound, inbound), Option.empty()));
     }
 
     @SuppressWarnings("unchecked") // Java sees no type arguments in the signatures of Scala's maps.
-    private static Map<Address, Set<Address>> blackholes(Address self, NodeCuts cuts) {
+    private static Map<Address, Set<Address>> blackholes(Address self, List<String> outbound, List<String> inbound) {
         Map<Address, Set<Address>> none = Map$.MODULE$.empty();
-        return cuts.isEmpty() ? none : none.updated(self, directionAwareSet(cuts, self));
+        return outbound.isEmpty() && inbound.isEmpty()
+                ? none
+                : none.updated(self, directionAwareSet(outbound, inbound, self));
     }
 
     private static AtomicReference<Object> testStateOf(ExtendedActorSystem system) {
-        boolean isTestMode = system.settings().config().getBoolean(FilterExtension.TEST_MODE);
+        boolean isTestMode = system.settings().config().getBoolean(TEST_MODE);
         if (!isTestMode || !(system.provider() instanceof RemoteActorRefProvider provider)) {
-            throw new IllegalStateException(
-                    FilterExtension.TEST_MODE + " must be on in a node of mode FILTER, was off");
+            throw new IllegalStateException(TEST_MODE + " must be on in a node of mode FILTER, was off");
         }
         Object transport = provider.transport();
         Object shared = readField(ArteryTransport.class, "testState", transport);
@@ -78,15 +84,15 @@ final class ArteryFilter {
      * Returns a one-element set whose ordering makes it contain every peer that is cut. Java cannot implement a Scala
      * set directly.
      */
-    private static Set<Address> directionAwareSet(NodeCuts cuts, Address self) {
-        Comparator<Address> order = (peer, unused) -> isCut(cuts, peer) ? 0 : 1;
+    private static Set<Address> directionAwareSet(List<String> outbound, List<String> inbound, Address self) {
+        Comparator<Address> order = (peer, unused) -> isCut(outbound, inbound, peer) ? 0 : 1;
         return TreeSet$.MODULE$
                 .<Address>empty(Ordering$.MODULE$.comparatorToOrdering(order))
                 .incl(self);
     }
 
-    private static boolean isCut(NodeCuts cuts, Address peer) {
-        List<String> addresses = isCalledFromInboundStage() ? cuts.inbound() : cuts.outbound();
+    private static boolean isCut(List<String> outbound, List<String> inbound, Address peer) {
+        List<String> addresses = isCalledFromInboundStage() ? inbound : outbound;
         return addresses.contains(peer.hostPort().substring(peer.hostPort().indexOf('@') + 1));
     }
 

@@ -1,4 +1,4 @@
-package dev.muster.runtime.log;
+package dev.muster.runtime.pekko;
 
 import dev.muster.membership.connection.ConnectionStamps;
 import dev.muster.membership.wire.Pure;

@@ -1,0 +1,28 @@
+/**
+ * Every use of Pekko's internals in this module. Check this list when you upgrade Pekko.
+ *
+ * <ul>
+ *   <li>{@code CoordinatorActor} extends {@code DDataShardCoordinator}, to place many shards with one write and to
+ *       drain a leaving node in groups. It uses the state and messages in {@code ShardCoordinator.Internal}, the
+ *       provider's {@code ignoreRef}, the names {@code RebalanceTick} and {@code RememberEntitiesStore}, and the actor
+ *       path from a coordinator to its regions.
+ *   <li>{@code HandOffWorker} extends {@code RebalanceWorker}, to repeat the messages of a hand-off.
+ *   <li>{@link CoordinatorSingleton} installs that coordinator, for which Pekko has no setting. It reads the sharding
+ *       guardian by reflection, adds a child to its {@code ActorCell}, and copies the names of its children. It is
+ *       the only class that checks Pekko's version.
+ *   <li>{@code RememberedShardsActor} and {@code AllShardsRemembered} implement {@code RememberEntitiesProvider} and
+ *       its protocol, so that a coordinator works without a store.
+ *   <li>{@link RememberEntitiesFormat} has the persistence ids and stored classes of remembered entities, so that a
+ *       node can rewrite the list of shards.
+ *   <li>{@link PluginStore} and {@code JournalClientActor} call persistence plugins without a persistent actor. They
+ *       use {@code JournalProtocol}, {@code SnapshotProtocol}, and the methods of {@code Persistence} that find a
+ *       plugin and its settings.
+ *   <li>{@link ProtobufMessage} uses Pekko's shaded Protocol Buffers, so that Kotlin's metadata needs no library.
+ * </ul>
+ */
+@Internal
+@NullMarked
+package dev.muster.sharding.pekko;
+
+import dev.muster.membership.marker.Internal;
+import org.jspecify.annotations.NullMarked;
