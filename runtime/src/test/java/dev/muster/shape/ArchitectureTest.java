@@ -1,9 +1,11 @@
 package dev.muster.shape;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
+import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -141,6 +143,34 @@ class ArchitectureTest {
                 .callMethod(LoggerFactory.class, "getLogger", String.class)
                 .orShould()
                 .callMethod(ActorContext.class, "getLog")
+                .check(MUSTER);
+    }
+
+    /** The {@code package-info.java} of each package {@code pekko} lists the uses, and the exceptions. */
+    @Test
+    void only_the_pekko_packages_use_the_known_internals_of_pekko() {
+        String types = String.join(
+                "|",
+                ".*\\.(internal|impl)\\..*",
+                "actor\\.(ActorCell|ActorRefWithCell|ActorSelectionMessage|RepointableActorRef)",
+                "cluster\\.(ClusterActorRefProvider|ClusterHeartbeatSender|InternalClusterAction|Reachability).*",
+                "cluster\\.ClusterEvent.(Reachability|Seen)Changed",
+                "cluster\\.sharding\\.(DDataShardCoordinator|ShardCoordinator.(Internal|RebalanceWorker).*)",
+                "persistence\\.(Journal|Snapshot)Protocol.*",
+                "remote\\.(PriorityMessage|RemoteActorRef).*",
+                "remote\\.artery\\.(Artery|Association|Decoder|Outbound|RemoteInstrument).*");
+        String methods = "(finalTerminate|isTerminating|upNumber|journalFor|snapshotStoreFor)";
+
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.muster.*.pekko")
+                .and()
+                .haveNameNotMatching(".*\\.(ConnectionStamps|ClusterViewBuilder|SwimExtension)")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("org\\.apache\\.pekko\\.(" + types + ")")
+                .orShould()
+                .accessTargetWhere(target(fullNameMatching("org\\.apache\\.pekko\\..*\\." + methods + "\\(.*")))
                 .check(MUSTER);
     }
 

@@ -2,6 +2,7 @@ package dev.muster.membership.connection;
 
 import dev.muster.membership.connection.PeerConnections.Connection;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.pekko.Artery;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.wire.ControlFrame;
 import java.time.Duration;
@@ -15,11 +16,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.remote.RemoteActorRefProvider;
 import org.apache.pekko.remote.UniqueAddress;
-import org.apache.pekko.remote.artery.ArteryTransport;
-import org.apache.pekko.remote.artery.Association;
-import org.apache.pekko.remote.artery.AssociationState;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -43,7 +40,7 @@ public final class ConnectionMonitor implements Extension {
     private final Map<Long, PeerConnections> peersByUid = new ConcurrentHashMap<>();
     private final LongAdder replacements = new LongAdder();
     private final LongAdder lateMessages = new LongAdder();
-    private volatile @Nullable ArteryTransport artery;
+    private volatile @Nullable Artery artery;
     private volatile long selfUid;
     private volatile Duration lease = Duration.ZERO;
 
@@ -57,21 +54,15 @@ public final class ConnectionMonitor implements Extension {
 
     /** Starts monitoring, if the actor system uses Artery. Must be called at most once. */
     public void start(Duration nodeLease) {
-        if (system.provider() instanceof RemoteActorRefProvider provider
-                && provider.transport() instanceof ArteryTransport transport) {
-            selfUid = transport.localAddress().uid();
+        Artery.of(system).ifPresent(transport -> {
+            selfUid = transport.selfUid();
             lease = nodeLease;
             artery = transport;
             Duration interval = ConnectionProgress.TICK;
             // If Artery's threads are starved, the ticks wait too.
-            String dispatcher = transport.settings().Advanced().Dispatcher();
-            system.scheduler()
-                    .scheduleWithFixedDelay(
-                            interval,
-                            interval,
-                            () -> tick(transport),
-                            system.dispatchers().lookup(dispatcher));
-        }
+            var dispatcher = system.dispatchers().lookup(transport.dispatcher());
+            system.scheduler().scheduleWithFixedDelay(interval, interval, () -> tick(transport), dispatcher);
+        });
     }
 
     /** Returns the counters, keyed by the names that {@code SwimMetrics} documents. */
@@ -90,38 +81,37 @@ public final class ConnectionMonitor implements Extension {
     /** Returns the process that last completed a handshake from this address, if any. */
     @Nullable
     PeerConnections peerAt(Address address) {
-        ArteryTransport transport = artery;
-        return transport == null ? null : peerOf(transport.association(address));
+        Artery transport = artery;
+        return transport == null ? null : peerOf(transport.linkTo(address));
     }
 
     /** Returns the process with this uid, if it has completed a handshake. */
     @Nullable
     PeerConnections peerWithUid(long uid) {
         PeerConnections known = peersByUid.get(uid);
-        ArteryTransport transport = artery;
+        Artery transport = artery;
         if (known != null || transport == null) {
             return known;
         }
-        Association association = transport.association(uid);
-        PeerConnections peer = association == null ? null : peerOf(association);
+        Artery.Link link = transport.linkTo(uid);
+        PeerConnections peer = link == null ? null : peerOf(link);
         return peer != null && peer.peer.uid() == uid ? peer : null;
     }
 
-    private @Nullable PeerConnections peerOf(Association association) {
-        AssociationState state = association.associationState();
-        if (state.uniqueRemoteAddress().isEmpty()) {
+    private @Nullable PeerConnections peerOf(Artery.Link link) {
+        UniqueAddress peer = link.peer();
+        if (peer == null) {
             return null;
         }
-        UniqueAddress peer = state.uniqueRemoteAddress().get();
         PeerConnections known = peersByUid.get(peer.uid());
-        return known != null || state.isQuarantined()
+        return known != null || link.isQuarantined()
                 ? known
                 : peersByUid.computeIfAbsent(peer.uid(), uid -> new PeerConnections(peer, lease));
     }
 
     /** Answers once this node can receive messages, so that a slow deserializer is not taken for a dead connection. */
     void answer(PeerConnections peer, Connection connection) {
-        ArteryConnections.whenReceiving(Objects.requireNonNull(artery), () -> send(peer, connection, ANSWER));
+        Objects.requireNonNull(artery).whenReceiving(() -> send(peer, connection, ANSWER));
     }
 
     /** Sends a frame on one of the connections. Only an actor selection puts it on the control connection. */
@@ -134,23 +124,21 @@ public final class ConnectionMonitor implements Extension {
         }
     }
 
-    private void tick(ArteryTransport transport) {
+    private void tick(Artery transport) {
         for (PeerConnections peer : List.copyOf(peersByUid.values())) {
             try {
-                Association association = transport.association(peer.peer.uid());
-                if (association == null
-                        || association.associationState().isQuarantined()
-                        || peerOf(association) != peer) {
+                Artery.Link link = transport.linkTo(peer.peer.uid());
+                if (link == null || link.isQuarantined() || peerOf(link) != peer) {
                     peersByUid.remove(peer.peer.uid());
                 } else if (peer.sendsStamps) {
-                    Object control = ArteryConnections.controlConnectionOf(association);
+                    Object control = link.controlConnection();
                     if (control != null && !control.equals(peer.lastControlConnection)) {
                         peer.lastControlConnection = control;
                         peer.control.progress.onConnecting(peer.control.sent.get());
                     }
                     boolean hasAnswered = peer.hasAnswered.getAndSet(false);
-                    check(peer, peer.control, association, hasAnswered);
-                    check(peer, peer.messages, association, hasAnswered);
+                    check(peer, peer.control, link, hasAnswered);
+                    check(peer, peer.messages, link, hasAnswered);
                 }
             } catch (RuntimeException failure) { // It would cancel the timer.
                 if (!transport.isShutdown()) {
@@ -160,7 +148,7 @@ public final class ConnectionMonitor implements Extension {
         }
     }
 
-    private void check(PeerConnections peer, Connection connection, Association association, boolean hasAnswered) {
+    private void check(PeerConnections peer, Connection connection, Artery.Link link, boolean hasAnswered) {
         int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
         int sent = connection.sent.get();
         boolean areNodesReady = hasAnswered && !connection.isSerializing;
@@ -173,7 +161,7 @@ public final class ConnectionMonitor implements Extension {
             }
             case REPLACE -> {
                 connection.generation.incrementAndGet();
-                ArteryConnections.abort(association, connection.isControl);
+                link.abort(connection.isControl);
                 replacements.increment();
                 connection.isReportPending = true;
                 connection.sentWhenReplaced = sent;

@@ -8,6 +8,7 @@ import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.lease.LeaseCodec;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.pekko.ShutdownConnectionCloser;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.wire.ControlTransport;
@@ -55,7 +56,7 @@ public abstract class ResolverProvider extends DowningProvider {
         this.config = DowningConfig.of(system.settings().config());
         boolean isDryRun = system.settings().config().getBoolean(DowningConfig.DRY_RUN_KEY);
         this.dryRunResolver = isDryRun ? Optional.of(new SplitBrainResolverProvider(system)) : Optional.empty();
-        ShutdownConnectionCloser.registerShutdownTask(this.system);
+        ShutdownConnectionCloser.registerShutdownTask(this.system, SwimExtension.BLOCKING_DISPATCHER);
     }
 
     /** Returns whether {@code config} selects this class, under either of its names, as the downing provider. */

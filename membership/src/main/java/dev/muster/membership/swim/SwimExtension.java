@@ -7,6 +7,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
 import dev.muster.membership.connection.ConnectionMonitor;
+import dev.muster.membership.pekko.ClusterPacer;
 import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
 import dev.muster.membership.wire.ControlFrame;
@@ -201,7 +202,8 @@ public final class SwimExtension implements Extension {
                 ACTOR_NAME);
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
         system.registerOnTermination(() -> SwimAccess.unregister(system.eventStream()));
-        ClusterPacer.startIfNeeded(cluster, view);
+        ClusterPacer.startIfNeeded(
+                cluster, node -> view.isHealthy(MembershipView.toNodeId(node)), view::setChangeListener);
         ConnectionMonitor connections = ConnectionMonitor.of(system);
         connections.start(config.getDuration(
                 "muster.downing." + SwimConfig.readProfileName(config, "muster.downing") + ".lease"));

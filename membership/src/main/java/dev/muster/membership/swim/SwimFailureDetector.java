@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.membership.phi.AccrualDetector;
 import dev.muster.membership.phi.AccrualSettings;
 import dev.muster.membership.swim.SwimOutput.Link;

@@ -1,19 +1,17 @@
 package dev.muster.membership.wire;
 
+import dev.muster.membership.pekko.Artery;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetterSuppression;
-import org.apache.pekko.remote.PriorityMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An internal message that carries one frame between the system actors of two nodes. It can also be a placeholder for a
  * frame that was rejected on arrival. The class is public only because Pekko's serialization bindings name it.
  *
- * <p>This is the only class that implements Pekko's internal {@link PriorityMessage}. When it is sent through an actor
- * selection, it travels on Artery's control stream and bypasses queued user messages. Because that interface is not
- * public API of Pekko, a test checks that a saturated ordinary stream does not delay these frames.
+ * <p>When it is sent through an actor selection, it bypasses queued user messages, which a test checks.
  */
-public final class ControlFrame implements PriorityMessage, DeadLetterSuppression {
+public final class ControlFrame implements Artery.ControlMessage, DeadLetterSuppression {
     /** The maximum size of a frame that is sent or accepted. Artery's own default limit is 256 KiB. */
     public static final int MAX_BYTES = 64 * 1024;
 

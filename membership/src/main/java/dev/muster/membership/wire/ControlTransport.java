@@ -1,6 +1,7 @@
 package dev.muster.membership.wire;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.pekko.Artery;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -27,7 +28,7 @@ public final class ControlTransport {
     private final Address selfAddress;
     private final List<String> path;
     private final FrameCounters counters;
-    private final Handshakes handshakes;
+    private final Optional<Artery> artery;
 
     /** Creates a transport that sends to {@code /system/<actorName>} on other nodes. */
     public ControlTransport(ExtendedActorSystem system, String actorName) {
@@ -43,7 +44,7 @@ public final class ControlTransport {
         this.selfAddress = system.provider().getDefaultAddress();
         this.path = List.copyOf(path);
         this.counters = new FrameCounters(name);
-        this.handshakes = new Handshakes(system);
+        this.artery = Artery.of(system);
     }
 
     /**
@@ -60,7 +61,8 @@ public final class ControlTransport {
             return;
         }
         counters.recordSent();
-        handshakes.repeatIfInDoubt(addressOf(to), to.uid(), mayHaveRestarted);
+        artery.ifPresent(
+                it -> it.repeatHandshakeIf(addressOf(to), (link, peer) -> mayHaveRestarted || peer.uid() != to.uid()));
         ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
     }

@@ -12,7 +12,7 @@ import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.connection.ConnectionStamps;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
-import dev.muster.membership.swim.ClusterPace;
+import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.sqlite.JournalFiles;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.swim.ClusterPace;
+import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;

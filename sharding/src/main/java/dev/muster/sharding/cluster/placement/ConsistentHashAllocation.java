@@ -5,6 +5,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.pekko.BatchAllocationStrategy;
+import dev.muster.sharding.pekko.Members;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -318,7 +319,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         Optional<String> latestRelease = members.stream()
                 .filter(member -> isUp(member) && !unreachable.contains(member))
                 .filter(member -> registered.contains(hostAndPort(member.address())))
-                .max(Comparator.comparingInt(Member::upNumber))
+                .max(Comparator.comparingInt(Members::upNumber))
                 .map(ConsistentHashAllocation::releaseOf);
         return members.stream()
                 .map(member -> new PlacementMember(toHost(member), eligibilityOf(member, unreachable, latestRelease)))

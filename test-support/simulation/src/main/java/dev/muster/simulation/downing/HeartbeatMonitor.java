@@ -3,7 +3,7 @@ package dev.muster.simulation.downing;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.swim.ClusterPace;
+import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Swim;
 import dev.muster.membership.swim.SwimFailureDetector;

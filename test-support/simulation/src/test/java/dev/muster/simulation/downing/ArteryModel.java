@@ -291,7 +291,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             }
         }
 
-        /** As in {@code ArteryConnections}, the control stream only loses its connection. */
+        /** As in {@code Artery.Link}, the control stream only loses its connection. */
         private void replace() {
             if (!isControl) {
                 discardStream();

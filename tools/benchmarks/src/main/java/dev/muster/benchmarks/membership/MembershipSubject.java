@@ -2,7 +2,7 @@ package dev.muster.benchmarks.membership;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.swim.ClusterPace;
+import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.Profile;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package dev.muster.membership.swim;
+package dev.muster.membership.pekko;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -49,7 +49,7 @@ public final class ClusterPace {
     }
 
     /** Returns the factor by which Pekko's intervals have been lengthened, or 1. */
-    static int readSlowdown(Config detectorSection) {
+    public static int readSlowdown(Config detectorSection) {
         return detectorSection.hasPath(SLOWDOWN_KEY) ? detectorSection.getInt(SLOWDOWN_KEY) : 1;
     }
 }

@@ -1,8 +1,9 @@
-package dev.muster.membership.resolver;
+package dev.muster.membership.pekko;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.swim.SwimExtension;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -88,7 +89,7 @@ class ShutdownConnectionCloserTest {
                                 "pekko.remote.artery.canonical.hostname", "127.0.0.1",
                                 "pekko.remote.artery.canonical.port", 0))
                         .withFallback(ConfigFactory.load()));
-        ShutdownConnectionCloser.registerShutdownTask((ExtendedActorSystem) system);
+        ShutdownConnectionCloser.registerShutdownTask((ExtendedActorSystem) system, SwimExtension.BLOCKING_DISPATCHER);
         servers.forEach(
                 server -> system.actorSelection("pekko://ending@127.0.0.1:" + server.getLocalPort() + "/user/nobody")
                         .tell("hello", ActorRef.noSender()));

@@ -1,6 +1,5 @@
-package dev.muster.membership.resolver;
+package dev.muster.membership.pekko;
 
-import dev.muster.membership.swim.SwimExtension;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.Done;
@@ -16,7 +15,7 @@ import org.apache.pekko.io.Tcp;
  * without a timeout. In a partition the peer never responds, so a node that was downed because of that partition would
  * never exit.
  */
-final class ShutdownConnectionCloser {
+public final class ShutdownConnectionCloser {
     private static final String FLUSH_TIMEOUT_KEY = "pekko.remote.artery.advanced.shutdown-flush-timeout";
     /** The longest that a graceful close should take when the peer is reachable. */
     private static final Duration GRACEFUL_CLOSE_TIMEOUT = Duration.ofSeconds(1);
@@ -24,7 +23,7 @@ final class ShutdownConnectionCloser {
     private ShutdownConnectionCloser() {}
 
     /** Arranges for the remaining connections to be aborted shortly after {@code system} starts to terminate. */
-    static void registerShutdownTask(ExtendedActorSystem system) {
+    public static void registerShutdownTask(ExtendedActorSystem system, String dispatcher) {
         Duration delay =
                 system.settings().config().getDuration(FLUSH_TIMEOUT_KEY).plus(GRACEFUL_CLOSE_TIMEOUT);
         CoordinatedShutdown.get(system)
@@ -35,7 +34,7 @@ final class ShutdownConnectionCloser {
                                     delay,
                                     tcpManager,
                                     PoisonPill.getInstance(),
-                                    system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER),
+                                    system.dispatchers().lookup(dispatcher),
                                     ActorRef.noSender());
                     return CompletableFuture.completedFuture(Done.getInstance());
                 });

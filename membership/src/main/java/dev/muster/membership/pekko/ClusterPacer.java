@@ -1,9 +1,10 @@
-package dev.muster.membership.swim;
+package dev.muster.membership.pekko;
 
-import dev.muster.membership.wire.Handshakes;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelection;
@@ -16,6 +17,7 @@ import org.apache.pekko.cluster.ClusterHeartbeatSender;
 import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * Drives Pekko's gossip, leader, reaper and heartbeats at their full rate while membership is not settled, by sending
@@ -24,8 +26,9 @@ import org.apache.pekko.cluster.MemberStatus;
  * <p>A cluster event, a change in SWIM's view or a late heartbeat starts the ticks at once. They stop when there has
  * been none of these for a few heartbeats, and all members are up, healthy and have seen the same gossip.
  */
-final class ClusterPacer extends AbstractActorWithTimers {
+public final class ClusterPacer extends AbstractActorWithTimers {
     private static final String DAEMON = "/system/cluster/core/daemon";
+    private static final Duration USUAL_HANDSHAKE_INTERVAL = Duration.ofSeconds(1);
 
     private enum Signal implements DeadLetterSuppression {
         WAKE,
@@ -36,34 +39,38 @@ final class ClusterPacer extends AbstractActorWithTimers {
     }
 
     private final Cluster cluster;
-    private final SwimView view;
+    private final Predicate<UniqueAddress> isHealthy;
+    private final Consumer<Runnable> setListener;
     private final Duration gossipInterval;
     private final Duration heartbeatInterval;
     private final ActorSelection daemon = getContext().actorSelection(DAEMON);
     private final ActorSelection heartbeatSender = getContext().actorSelection(DAEMON + "/heartbeatSender");
-    private final Handshakes handshakes;
     /** The addresses of current and former members. */
     private final Set<Address> memberAddresses = new HashSet<>();
 
     private long restNanos;
 
-    private ClusterPacer(Cluster cluster, SwimView view, int slowdown) {
+    private ClusterPacer(
+            Cluster cluster, Predicate<UniqueAddress> isHealthy, Consumer<Runnable> setListener, int slowdown) {
         this.cluster = cluster;
-        this.view = view;
-        this.handshakes = new Handshakes(cluster.system());
+        this.isHealthy = isHealthy;
+        this.setListener = setListener;
         this.gossipInterval =
                 Duration.ofNanos(cluster.settings().GossipInterval().toNanos() / slowdown);
         this.heartbeatInterval =
                 Duration.ofNanos(cluster.settings().HeartbeatInterval().toNanos() / slowdown);
     }
 
-    /** Starts the pacer if Pekko's intervals have been lengthened. */
-    static void startIfNeeded(Cluster cluster, SwimView view) {
+    /** Starts the pacer if Pekko's intervals have been lengthened. The functions connect it to SWIM's view. */
+    public static void startIfNeeded(
+            Cluster cluster, Predicate<UniqueAddress> isHealthy, Consumer<Runnable> setListener) {
         int slowdown = ClusterPace.readSlowdown(cluster.settings().FailureDetectorConfig());
         if (slowdown > 1) {
             cluster.system()
                     .systemActorOf(
-                            Props.create(ClusterPacer.class, () -> new ClusterPacer(cluster, view, slowdown))
+                            Props.create(
+                                            ClusterPacer.class,
+                                            () -> new ClusterPacer(cluster, isHealthy, setListener, slowdown))
                                     .withDispatcher(cluster.settings().UseDispatcher()),
                             "muster-pacer");
         }
@@ -72,20 +79,20 @@ final class ClusterPacer extends AbstractActorWithTimers {
     @Override
     public void preStart() {
         ActorRef self = getSelf();
-        view.setChangeListener(() -> self.tell(Signal.WAKE, ActorRef.noSender()));
+        setListener.accept(() -> self.tell(Signal.WAKE, ActorRef.noSender()));
         cluster.subscribe(
                 self,
                 ClusterEvent.initialStateAsEvents(),
                 ClusterEvent.MemberEvent.class,
                 ClusterEvent.ReachabilityChanged.class,
                 ClusterEvent.SeenChanged.class);
-        getTimers().startTimerWithFixedDelay(Signal.HANDSHAKE, Signal.HANDSHAKE, Handshakes.USUAL_INTERVAL);
+        getTimers().startTimerWithFixedDelay(Signal.HANDSHAKE, Signal.HANDSHAKE, USUAL_HANDSHAKE_INTERVAL);
         wake();
     }
 
     @Override
     public void postStop() {
-        view.setChangeListener(() -> {}); // A static map holds the view, which must not keep the actor system.
+        setListener.accept(() -> {}); // A static map holds the view, which must not keep the actor system.
     }
 
     @Override
@@ -95,7 +102,9 @@ final class ClusterPacer extends AbstractActorWithTimers {
                 .matchEquals(Signal.HEARTBEAT, signal -> tickHeartbeats())
                 .matchEquals(
                         Signal.EXTRA_GOSSIP, signal -> tell(daemon, InternalClusterAction.GossipSpeedupTick$.MODULE$))
-                .matchEquals(Signal.HANDSHAKE, signal -> repeatHandshakesWithOutsiders())
+                .matchEquals(
+                        Signal.HANDSHAKE,
+                        signal -> Artery.of(cluster.system()).ifPresent(this::repeatHandshakesWithOutsiders))
                 .matchAny(change -> wake())
                 .build();
     }
@@ -128,11 +137,13 @@ final class ClusterPacer extends AbstractActorWithTimers {
     }
 
     /** SWIM notices the restart of a member, but not that of another actor system to which the application sends. */
-    private void repeatHandshakesWithOutsiders() {
-        Set<Address> peers = handshakes.peers();
+    private void repeatHandshakesWithOutsiders(Artery artery) {
+        Set<Address> peers = artery.peers();
         cluster.state().getMembers().forEach(member -> memberAddresses.add(member.address()));
         memberAddresses.retainAll(peers);
-        peers.stream().filter(peer -> !memberAddresses.contains(peer)).forEach(handshakes::repeatIfInUse);
+        peers.stream()
+                .filter(peer -> !memberAddresses.contains(peer))
+                .forEach(outsider -> artery.repeatHandshakeIf(outsider, (link, peer) -> link.isInUse()));
     }
 
     private void tell(ActorSelection receiver, Object tick) {
@@ -144,9 +155,8 @@ final class ClusterPacer extends AbstractActorWithTimers {
     private boolean isSettled() {
         ClusterEvent.CurrentClusterState state = cluster.state();
         for (Member member : state.getMembers()) {
-            boolean isHealthy = member.uniqueAddress().equals(cluster.selfUniqueAddress())
-                    || view.isHealthy(MembershipView.toNodeId(member.uniqueAddress()));
-            if (!isHealthy
+            UniqueAddress node = member.uniqueAddress();
+            if (!(node.equals(cluster.selfUniqueAddress()) || isHealthy.test(node))
                     || !member.status().equals(MemberStatus.up())
                     || !state.seenBy().contains(member.address())) {
                 return false;
