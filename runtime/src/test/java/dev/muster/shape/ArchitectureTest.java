@@ -165,7 +165,7 @@ class ArchitectureTest {
                 .that()
                 .resideOutsideOfPackage("dev.muster.*.pekko")
                 .and()
-                .haveNameNotMatching(".*\\.(ConnectionStamps|ClusterViewBuilder|SwimExtension)")
+                .haveNameNotMatching(".*\\.ConnectionStamps")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("org\\.apache\\.pekko\\.(" + types + ")")

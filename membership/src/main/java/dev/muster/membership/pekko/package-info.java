@@ -5,11 +5,11 @@
  *   <li>{@link Artery} uses {@code ArteryTransport}, {@code Association} (two members by reflection), the decoder and
  *       {@code HandshakeReq} to replace connections and repeat handshakes, and {@code PriorityMessage} for frames.
  *   <li>{@link ClusterPacer} sends five tick messages to two actor paths, to speed up Pekko's gossip.
+ *   <li>{@link ClusterInternals} reads {@code ReachabilityChanged}, {@code SeenChanged}, {@code upNumber},
+ *       {@code isTerminating} and the provider's class for SWIM and downing. The pacer subscribes to both events.
  *   <li>{@link ShutdownConnectionCloser} stops the TCP manager, which aborts all connections.
- *   <li>Outside this package, {@code ConnectionStamps} is a {@code RemoteInstrument} that repeats Artery's choice of a
- *       queue; settings name it. {@code ClusterViewBuilder} reads {@code upNumber} and, like the pacer,
- *       {@code ReachabilityChanged} and {@code SeenChanged}. {@code SwimExtension} checks for
- *       {@code ClusterActorRefProvider} and {@code isTerminating}.
+ *   <li>{@code ConnectionStamps} is a {@code RemoteInstrument}, and repeats Artery's choice of a queue for each message.
+ *       It stays in {@code connection}, because applications name it in their settings.
  * </ul>
  */
 @Internal

@@ -8,6 +8,7 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
+import dev.muster.membership.pekko.ClusterInternals;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.Status;
@@ -21,19 +22,13 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
-import org.apache.pekko.cluster.ClusterEvent.ReachabilityChanged;
-import org.apache.pekko.cluster.ClusterEvent.SeenChanged;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.Reachability;
-import scala.jdk.javaapi.CollectionConverters;
+import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * Builds the view of the cluster that downing evaluates, a {@link Picture}, from Pekko's cluster events and SWIM's
- * outputs.
- *
- * <p>Two of the events, {@code ReachabilityChanged} and {@code SeenChanged}, are not part of Pekko's public API, but
- * Pekko's own resolver depends on them too. Not thread safe.
+ * outputs. Not thread safe.
  */
 final class ClusterViewBuilder {
     private final String dataCenter;
@@ -64,11 +59,10 @@ final class ClusterViewBuilder {
                     membersBehindProxy.add(voter.node());
                 }
             }
-        } else if (event instanceof ReachabilityChanged change) {
-            accusations = toAccusations(change.reachability());
-        } else if (event instanceof SeenChanged change) {
-            seen = findMembersAt(CollectionConverters.asJava(change.seenBy()));
         }
+        ClusterInternals.unreachable(event, ClusterViewBuilder::toAccusation)
+                .ifPresent(all -> accusations = new TreeSet<>(all));
+        ClusterInternals.seenBy(event).ifPresent(addresses -> seen = findMembersAt(addresses));
     }
 
     void apply(SwimOutput output) {
@@ -93,15 +87,8 @@ final class ClusterViewBuilder {
         return new Picture(Census.of(voters.values()), accusations, seen, statuses, isolation);
     }
 
-    private static SortedSet<Accusation> toAccusations(Reachability reachability) {
-        SortedSet<Accusation> accusations = new TreeSet<>();
-        for (Reachability.Record entry : CollectionConverters.asJava(reachability.records())) {
-            if (!entry.status().equals(Reachability.Reachable$.MODULE$)) {
-                accusations.add(new Accusation(
-                        MembershipView.toNodeId(entry.observer()), MembershipView.toNodeId(entry.subject())));
-            }
-        }
-        return accusations;
+    private static Accusation toAccusation(UniqueAddress observer, UniqueAddress subject) {
+        return new Accusation(MembershipView.toNodeId(observer), MembershipView.toNodeId(subject));
     }
 
     /**
@@ -121,7 +108,7 @@ final class ClusterViewBuilder {
         Voter voter = new Voter(
                 MembershipView.toNodeId(member.uniqueAddress()),
                 toPhase(member.status()),
-                member.upNumber(),
+                ClusterInternals.upNumber(member),
                 MembershipView.applicationRoles(member.getRoles()));
         return member.hasRole(Standing.STARTING_ROLE) ? Standing.STARTING.applyTo(voter) : voter;
     }

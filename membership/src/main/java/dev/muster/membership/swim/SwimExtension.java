@@ -7,6 +7,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.SwimMetrics;
 import dev.muster.membership.connection.ConnectionMonitor;
+import dev.muster.membership.pekko.ClusterInternals;
 import dev.muster.membership.pekko.ClusterPacer;
 import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimFailureDetector.SwimAccess;
@@ -36,7 +37,6 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterActorRefProvider;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.ClusterDomainEvent;
 
@@ -167,7 +167,7 @@ public final class SwimExtension implements Extension {
     }
 
     private static boolean isEnabled(ExtendedActorSystem system, Config config) {
-        return system.provider() instanceof ClusterActorRefProvider
+        return ClusterInternals.hasClusterProvider(system)
                 && SwimFailureDetector.CLASS_NAMES.contains(config.getString(FAILURE_DETECTOR_KEY));
     }
 
@@ -237,7 +237,7 @@ public final class SwimExtension implements Extension {
      */
     public static void stopNode(Cluster cluster) {
         ExtendedActorSystem system = cluster.system();
-        if (system.isTerminating()) {
+        if (ClusterInternals.isTerminating(system)) {
             return;
         }
         boolean isMember = false;
