@@ -469,6 +469,7 @@
               dev.muster.membership.lease,
               dev.muster.membership.log,
               dev.muster.membership.marker,
+              dev.muster.membership.nodelease,
               dev.muster.membership.pekko,
               dev.muster.membership.phi,
               dev.muster.membership.record,

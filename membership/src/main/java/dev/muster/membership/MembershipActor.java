@@ -85,9 +85,7 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(
-                        ClusterEventReceived.class,
-                        clusterEventReceived -> onClusterEvent(clusterEventReceived.event()))
+                .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(SwimOutputReceived.class, received -> onSwimOutput(received.output()))
                 .onMessage(Subscribe.class, this::onSubscribe)
                 .onMessage(Unsubscribe.class, command -> onUnsubscribe(command.subscribe()))
@@ -143,12 +141,8 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         view.remove(node);
         if (!isSelf) {
             String outcome = removed.previousStatus().equals(MemberStatus.down()) ? "is removed" : "has left";
-            OneLineLogger.of(getContext())
-                    .info(
-                            "[{}] {}; members: {}",
-                            node.address(),
-                            outcome,
-                            view.members().size());
+            int count = view.members().size();
+            OneLineLogger.of(getContext()).info("[{}] {}; members: {}", node.address(), outcome, count);
         }
         suspicionTracker.remove(node);
         publish(List.of(new MembershipEvent.Removed(node)));

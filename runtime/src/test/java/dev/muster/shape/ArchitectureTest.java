@@ -103,6 +103,7 @@ class ArchitectureTest {
         "membership, phi",
         "membership, exit",
         "membership, lease",
+        "membership, nodelease",
         "membership, resolver",
         "crdt, keyspace",
         "crdt, replication",

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that no module has a dependency cycle between its packages. The root package of each module is excluded,
- * because it holds the API, which both uses and is used by the other packages. So is the downing provider, an entry
- * point whose package cannot change because configurations name it.
+ * because it holds the API, which both uses and is used by the other packages.
  */
 class PackageCyclesTest {
     private static final String CAPABILITY = "dev\\.muster\\.([a-z]+\\.[a-z0-9]+)[.;]";
@@ -57,7 +56,7 @@ class PackageCyclesTest {
         for (MainSource source : MainSource.ALL) {
             String text = source.text();
             Matcher own = OWN.matcher(text);
-            if (own.find() && !text.contains("class MusterDowning ")) {
+            if (own.find()) {
                 Set<String> used = uses.computeIfAbsent(own.group(1), any -> new TreeSet<>());
                 USED.matcher(text).results().forEach(found -> used.add(found.group(1)));
                 used.remove(own.group(1));

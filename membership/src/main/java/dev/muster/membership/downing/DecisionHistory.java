@@ -5,17 +5,14 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/**
- * Keeps a node's last {@value #CAPACITY} downing decisions for later inspection and discards older ones. Not thread
- * safe.
- */
+/** Keeps a node's last {@value #CAPACITY} downing decisions for later inspection. Thread safe. */
 @Pure
 public final class DecisionHistory {
     public static final int CAPACITY = 100;
 
     private final Deque<Decision> decisions = new ArrayDeque<>();
 
-    public void add(Decision decision) {
+    public synchronized void add(Decision decision) {
         if (decisions.size() == CAPACITY) {
             decisions.removeFirst();
         }
@@ -23,7 +20,7 @@ public final class DecisionHistory {
     }
 
     /** Returns the retained decisions, oldest first. */
-    public List<Decision> decisions() {
+    public synchronized List<Decision> decisions() {
         return List.copyOf(decisions);
     }
 }

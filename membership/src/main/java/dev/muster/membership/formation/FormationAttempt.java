@@ -12,36 +12,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The state of one attempt to form a cluster: the nodes that were asked for a vote, and their votes and rejections so
- * far.
+ * One attempt to form a cluster. The two maps grow as replies arrive.
+ *
+ * @param startNanos a time before the first vote request was sent
+ * @param askedNodes the nodes that were asked for a vote, which excludes the candidate
  */
-final class FormationAttempt {
-    private final long id;
-    private final int ordinal;
-    private final long startNanos;
-    private final SortedSet<NodeId> askedNodes;
-    private final NavigableMap<NodeId, FormationMessage.Maturity> votes = new TreeMap<>();
-    private final NavigableMap<NodeId, FormationMessage.Rejection> rejections = new TreeMap<>();
-
-    /** Creates an attempt. {@code askedNodes} does not include the candidate itself. */
+record FormationAttempt(
+        long id,
+        int ordinal,
+        long startNanos,
+        SortedSet<NodeId> askedNodes,
+        NavigableMap<NodeId, FormationMessage.Maturity> votes,
+        NavigableMap<NodeId, FormationMessage.Rejection> rejections) {
     FormationAttempt(long id, int ordinal, long startNanos, SortedSet<NodeId> askedNodes) {
-        this.id = id;
-        this.ordinal = ordinal;
-        this.startNanos = startNanos;
-        this.askedNodes = new TreeSet<>(askedNodes);
-    }
-
-    long id() {
-        return id;
-    }
-
-    int ordinal() {
-        return ordinal;
-    }
-
-    /** Returns the start time of the attempt, which is before the first vote request was sent. */
-    long startNanos() {
-        return startNanos;
+        this(id, ordinal, startNanos, askedNodes, new TreeMap<>(), new TreeMap<>());
     }
 
     /** Records a vote, unless the sender was not asked. A mature vote replaces a young vote from the same node. */

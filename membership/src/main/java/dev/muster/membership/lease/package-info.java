@@ -1,7 +1,4 @@
-/**
- * Controls which nodes may act: each holds a lease from a quorum of the members (Gray and Cheriton, "Leases", SOSP
- * 1989). {@link MusterDowning} is here only because configurations and joining nodes name it.
- */
+/** Holds the downing provider, whose name is fixed by configurations. See {@code resolver} and {@code nodelease}. */
 @Internal
 @NullMarked
 package dev.muster.membership.lease;

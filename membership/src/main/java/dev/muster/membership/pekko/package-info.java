@@ -8,7 +8,7 @@
  *   <li>{@link ClusterInternals} reads {@code ReachabilityChanged}, {@code SeenChanged}, {@code upNumber},
  *       {@code isTerminating} and the provider's class for SWIM and downing. The pacer subscribes to both events.
  *   <li>{@link ShutdownConnectionCloser} stops the TCP manager, which aborts all connections.
- *   <li>{@code ConnectionStamps} is a {@code RemoteInstrument}, and repeats Artery's choice of a queue for each message.
+ *   <li>{@code ConnectionStamps} is a {@code RemoteInstrument}, and repeats how Artery chooses a message's queue.
  *       It stays in {@code connection}, because applications name it in their settings.
  * </ul>
  */

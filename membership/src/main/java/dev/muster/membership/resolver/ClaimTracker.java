@@ -1,9 +1,9 @@
 package dev.muster.membership.resolver;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -170,9 +170,7 @@ public final class DowningExtension implements Extension {
 
     /** Returns this node's most recent decisions, oldest first. */
     public List<Decision> decisions() {
-        synchronized (decisions) {
-            return decisions.decisions();
-        }
+        return decisions.decisions();
     }
 
     /** Registers {@code listener} for all future decisions. It is called in order, on a thread that it may block. */
@@ -186,9 +184,7 @@ public final class DowningExtension implements Extension {
      * must delay nothing but the other listeners.
      */
     void publishDecision(Decision decision) {
-        synchronized (decisions) {
-            decisions.add(decision);
-        }
+        decisions.add(decision);
         List<Consumer<Decision>> current = List.copyOf(listeners);
         lastNotification = lastNotification.thenRunAsync(
                 () -> current.stream()

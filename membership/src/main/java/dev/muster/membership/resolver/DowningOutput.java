@@ -3,7 +3,7 @@ package dev.muster.membership.resolver;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
-import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.SortedSet;

@@ -1,6 +1,6 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.lease.LeaseMessage.Claim.Kind;
+import dev.muster.membership.nodelease.LeaseMessage.Claim.Kind;
 
 /**
  * The reasons for which a node claims a member, and how each is treated. If several apply to a member, the first whose

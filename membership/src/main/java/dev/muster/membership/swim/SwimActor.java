@@ -60,11 +60,7 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     /** A frame from another node, not yet decoded. */
     record FrameReceived(ControlFrame frame) implements Command {}
 
-    record SetContactPoints(List<ContactPoint> contacts) implements Command {
-        SetContactPoints {
-            contacts = List.copyOf(contacts);
-        }
-    }
+    record SetContactPoints(List<ContactPoint> contacts) implements Command {}
 
     /** Replaces the local node's metadata. The version is ignored, because the state machine assigns it. */
     record SetMetadata(Metadata metadata, Predicate<MemberState> isStranger) implements Command {}

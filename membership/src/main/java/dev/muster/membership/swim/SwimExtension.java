@@ -140,15 +140,6 @@ public final class SwimExtension implements Extension {
         sendToActor(new SwimActor.SetContactPoints(List.copyOf(contacts)));
     }
 
-    /**
-     * Replaces the local node's metadata, which is gossiped to all members.
-     *
-     * @throws IllegalArgumentException if it is longer than {@link Metadata#MAX_BYTES} bytes
-     */
-    public void setMetadata(byte[] metadata) {
-        setMetadata(metadata, node -> false);
-    }
-
     /** Replaces the metadata, and the test for {@link Swim#ignoreStrangers}, which runs on the SWIM actor's thread. */
     public void setMetadata(byte[] metadata, Predicate<MemberState> isStranger) {
         sendToActor(new SwimActor.SetMetadata(new Metadata(0, metadata), isStranger));

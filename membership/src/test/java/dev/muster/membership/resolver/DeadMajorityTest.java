@@ -11,9 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +64,7 @@ class DeadMajorityTest {
         start("{A, B, C, D, E}", A, B, C, D, E);
         List<LeaseMessage.Renew> renewals = renewals(kill(C, D, E));
         List<NodeId> dead = List.of(C, D, E);
-        LeaseMessage.Vote vote = new LeaseMessage.Vote(
+        LeaseMessage.Vote vote = LeaseMessages.vote(
                 renewals.get(renewals.size() - 1).number(),
                 LeaseMessage.Grant.GRANTED,
                 dead.stream().map(member -> new RemainingLease(member, 0)).toList(),

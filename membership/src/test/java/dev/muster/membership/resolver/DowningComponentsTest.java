@@ -7,9 +7,10 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.resolver.DowningCandidates.StabilityTimer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,11 +42,9 @@ class DowningComponentsTest {
         claimTracker.replaceClaims(new TreeMap<>(), 2);
         claimTracker.replaceClaims(accused(C), 3);
 
-        claimTracker.onVote(
-                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(0, B, LeaseMessages.vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
         assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
-        claimTracker.onVote(
-                0, B, new LeaseMessage.Vote(3, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(0, B, LeaseMessages.vote(3, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
         assertThat(claimTracker.votersWithExpiredGrants(0, C)).containsExactly(B);
     }
 
@@ -53,8 +52,7 @@ class DowningComponentsTest {
     void a_claim_loses_its_votes_when_its_kind_changes() {
         ClaimTracker claimTracker = new ClaimTracker();
         claimTracker.replaceClaims(new TreeMap<>(Map.of(C, Claim.Kind.DEAD)), 1);
-        claimTracker.onVote(
-                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(0, B, LeaseMessages.vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
         assertThat(claimTracker.replaceClaims(accused(C), 2)).isTrue();
 
@@ -65,10 +63,9 @@ class DowningComponentsTest {
     void a_voter_that_no_longer_accepts_a_claim_does_not_count() {
         ClaimTracker claimTracker = new ClaimTracker();
         claimTracker.replaceClaims(accused(C), 1);
-        claimTracker.onVote(
-                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(0, B, LeaseMessages.vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
-        claimTracker.onVote(0, B, new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of()));
+        claimTracker.onVote(0, B, LeaseMessages.vote(2, LeaseMessage.Grant.GRANTED, List.of()));
 
         assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
     }
@@ -80,8 +77,7 @@ class DowningComponentsTest {
         both.put(B, Claim.Kind.UNREACHABLE);
         claimTracker.replaceClaims(both, 1);
 
-        claimTracker.onVote(
-                0, B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
+        claimTracker.onVote(0, B, LeaseMessages.vote(1, LeaseMessage.Grant.GRANTED, List.of(new RemainingLease(C, 0))));
 
         assertThat(claimTracker.votersWithExpiredGrants(0, C)).isEmpty();
     }

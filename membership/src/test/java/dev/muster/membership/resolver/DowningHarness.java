@@ -10,9 +10,10 @@ import dev.muster.membership.downing.PartitionSketch;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
@@ -111,7 +112,7 @@ public final class DowningHarness {
     /** Delivers a lease renewal with {@code claims} from {@code from}. */
     List<DowningOutput> asks(NodeId from, Claim... claims) {
         long number = numbers.merge(from, 1L, Long::sum);
-        return answered(downing.receive(now(), from, new LeaseMessage.Renew(number, List.of(claims))));
+        return answered(downing.receive(now(), from, LeaseMessages.renew(number, List.of(claims))));
     }
 
     /** Delivers a vote on this node's renewal with the given ordinal, which starts at 1. */
@@ -119,7 +120,7 @@ public final class DowningHarness {
         return answered(downing.receive(
                 now(),
                 from,
-                new LeaseMessage.Vote(
+                LeaseMessages.vote(
                         DowningStateMachine.renewalBase(self) + ordinal,
                         grant,
                         List.of(remainingLeases),
@@ -245,12 +246,11 @@ public final class DowningHarness {
 
     static DowningOutput renewal(NodeId to, long ordinal, Claim... claims) {
         return new DowningOutput.Send(
-                to, new LeaseMessage.Renew(DowningStateMachine.renewalBase(A) + ordinal, List.of(claims)));
+                to, LeaseMessages.renew(DowningStateMachine.renewalBase(A) + ordinal, List.of(claims)));
     }
 
     static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
-        return new DowningOutput.Send(
-                to, new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), 0));
+        return new DowningOutput.Send(to, LeaseMessages.vote(number, grant, List.of(remainingLeases), 0, List.of(), 0));
     }
 
     static Claim claim(NodeId node, Claim.Kind kind) {

@@ -1,7 +1,7 @@
 package dev.muster.membership.resolver;
 
-import static dev.muster.membership.lease.LeaseMessage.Grant.DENIED;
-import static dev.muster.membership.lease.LeaseMessage.Grant.GRANTED;
+import static dev.muster.membership.nodelease.LeaseMessage.Grant.DENIED;
+import static dev.muster.membership.nodelease.LeaseMessage.Grant.GRANTED;
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.B;
 import static dev.muster.membership.resolver.DowningHarness.C;
@@ -20,9 +20,9 @@ import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.LeaseMajority;
 import dev.muster.membership.downing.PartitionSketch;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
 import java.util.ArrayList;

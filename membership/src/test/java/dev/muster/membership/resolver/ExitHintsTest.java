@@ -11,8 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessages;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -96,7 +97,7 @@ class ExitHintsTest {
 
         node.look("{A, B, C}");
 
-        node.downing.receive(node.now(), B, new LeaseMessage.Vote(1, LeaseMessage.Grant.GRANTED, List.of()));
+        node.downing.receive(node.now(), B, LeaseMessages.vote(1, LeaseMessage.Grant.GRANTED, List.of()));
 
         assertThat(node.isEntitled()).isFalse();
     }

@@ -1,7 +1,7 @@
 package dev.muster.membership.resolver;
 
-import static dev.muster.membership.lease.LeaseMessage.Grant.DENIED;
-import static dev.muster.membership.lease.LeaseMessage.Grant.GRANTED;
+import static dev.muster.membership.nodelease.LeaseMessage.Grant.DENIED;
+import static dev.muster.membership.nodelease.LeaseMessage.Grant.GRANTED;
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.B;
 import static dev.muster.membership.resolver.DowningHarness.C;
@@ -17,10 +17,10 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.exit.ExitHints;
-import dev.muster.membership.lease.LeaseGrantor;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseGrantor;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.record.RecordedVoters;
 import dev.muster.membership.rules.PlantedFaults;
@@ -65,7 +65,7 @@ class LeaseGrantorTest {
         List<DowningOutput> outputs = new ArrayList<>();
         long number = numbers.merge(from, 1L, Long::sum);
         grantor.onRenewal(
-                now, from, new LeaseMessage.Renew(number, List.of(claims)), out, new DowningStateMachine.Sink(outputs));
+                now, from, LeaseMessages.renew(number, List.of(claims)), out, new DowningStateMachine.Sink(outputs));
         return outputs;
     }
 

@@ -11,7 +11,7 @@ import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.downing.Voter;
-import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;

@@ -1,7 +1,7 @@
 package dev.muster.simulation.exploration;
 
 import dev.muster.membership.downing.Phase;
-import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.simulation.StateDigest;
 import dev.muster.simulation.downing.BitMasks;
 import dev.muster.simulation.downing.ClusterDaemonModel;

@@ -6,7 +6,7 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Judgement;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.exit.DeadMemberTracker;
-import dev.muster.membership.lease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.record.RecordedVoters;
 import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.simulation.StateDigest;

@@ -7,11 +7,12 @@ import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
-import dev.muster.membership.lease.LeaseCodec;
-import dev.muster.membership.lease.LeaseMessage;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseCodec;
+import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;
@@ -159,7 +160,13 @@ final class LeaseTraffic {
                                 claim.node(), SETTINGS.lease().toNanos()))
                         .toList();
                 LeaseMessage vote = new LeaseMessage.Vote(
-                        renewal.number(), LeaseMessage.Grant.GRANTED, remaining, record.revision());
+                        renewal.number(),
+                        LeaseMessage.Grant.GRANTED,
+                        remaining,
+                        record.revision(),
+                        List.of(),
+                        LeaseMessage.CHALLENGES_UNSUPPORTED,
+                        Standing.VOTER);
                 votes.add(codec.encode(new LeaseCodec.Packet(voter, vote)));
             }
         }
@@ -179,7 +186,7 @@ final class LeaseTraffic {
             int distance = (number + index) % 2 == 0 ? size - index : index;
             boolean isRecipient = distance <= size / 2 + size / MARGIN_DIVISOR + 1;
             if (isRecipient && !silent.contains(members.get(index))) {
-                LeaseMessage renewal = new LeaseMessage.Renew(number, List.of(), record.revision());
+                LeaseMessage renewal = new LeaseMessage.Renew(number, List.of(), record.revision(), Standing.VOTER);
                 frames.add(codec.encode(new LeaseCodec.Packet(members.get(index), renewal)));
             }
         }

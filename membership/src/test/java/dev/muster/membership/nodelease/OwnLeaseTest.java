@@ -1,11 +1,11 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.B;
 import static dev.muster.membership.resolver.DowningHarness.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.lease.LeaseHolder.OwnLease;
+import dev.muster.membership.nodelease.LeaseHolder.OwnLease;
 import org.junit.jupiter.api.Test;
 
 class OwnLeaseTest {

@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 /**
  * Detects that the machine was suspended, or saved and restored. The monotonic clock stops during a suspension while

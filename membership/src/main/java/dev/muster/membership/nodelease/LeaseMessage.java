@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
@@ -35,16 +35,6 @@ public sealed interface LeaseMessage {
      * @param standing the sender's own standing
      */
     record Renew(long number, List<Claim> claims, long recordRevision, Standing standing) implements LeaseMessage {
-        /** Creates a renewal from a voter. */
-        public Renew(long number, List<Claim> claims, long recordRevision) {
-            this(number, claims, recordRevision, Standing.VOTER);
-        }
-
-        /** Creates a renewal from a node that has no cluster record. */
-        public Renew(long number, List<Claim> claims) {
-            this(number, claims, 0);
-        }
-
         public Renew {
             requireNumber(number);
             requireBounded("claims", claims.size());
@@ -76,27 +66,6 @@ public sealed interface LeaseMessage {
             long confirmedNanos,
             Standing standing)
             implements LeaseMessage {
-        /** Creates a vote from a node that has finished starting. */
-        public Vote(
-                long number,
-                Grant grant,
-                List<RemainingLease> remainingLeases,
-                long recordRevision,
-                List<NodeId> outlived,
-                long confirmedNanos) {
-            this(number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, Standing.VOTER);
-        }
-
-        /** Creates a vote from a node that has outlived no member and does not answer challenges. */
-        public Vote(long number, Grant grant, List<RemainingLease> remainingLeases, long recordRevision) {
-            this(number, grant, remainingLeases, recordRevision, List.of(), CHALLENGES_UNSUPPORTED);
-        }
-
-        /** Creates a vote from a node that has no cluster record. */
-        public Vote(long number, Grant grant, List<RemainingLease> remainingLeases) {
-            this(number, grant, remainingLeases, 0);
-        }
-
         public Vote {
             requireNumber(number);
             requireBounded("remaining leases", remainingLeases.size());

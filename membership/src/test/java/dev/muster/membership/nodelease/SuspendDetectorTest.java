@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

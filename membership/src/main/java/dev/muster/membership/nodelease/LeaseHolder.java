@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;

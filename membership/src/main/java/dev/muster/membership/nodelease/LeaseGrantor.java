@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
@@ -7,8 +7,8 @@ import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.exit.ExitHints;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.record.RecordedVoters;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
-import dev.muster.membership.lease.LeaseCodec.Packet;
-import dev.muster.membership.lease.LeaseMessage.Claim;
-import dev.muster.membership.lease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeaseCodec.Packet;
+import dev.muster.membership.nodelease.LeaseMessage.Claim;
+import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -37,7 +37,7 @@ class LeaseCodecTest {
         NodeId longName =
                 new NodeId("a-pod-with-a-rather-long-name.in-some-namespace.svc.cluster.example.com", 65_535, -1);
         LeaseMessage message =
-                new LeaseMessage.Renew(Long.MAX_VALUE, Collections.nCopies(LeaseMessage.MAX_NODES, claim(longName)));
+                LeaseMessages.renew(Long.MAX_VALUE, Collections.nCopies(LeaseMessage.MAX_NODES, claim(longName)));
 
         assertThat(CODEC.encode(new Packet(longName, message)).length).isLessThan(64 * 1024);
     }
@@ -46,7 +46,7 @@ class LeaseCodecTest {
     void fields_of_a_later_version_are_skipped() {
         for (LeaseMessage sample : messages()) {
             LeaseMessage message = sample instanceof LeaseMessage.Vote vote
-                    ? new LeaseMessage.Vote(
+                    ? LeaseMessages.vote(
                             vote.number(),
                             vote.grant(),
                             vote.remainingLeases(),
@@ -113,19 +113,19 @@ class LeaseCodecTest {
             claims.add(new Claim(OTHER, kind));
         }
         return List.of(
-                new LeaseMessage.Renew(1, List.of()),
-                new LeaseMessage.Renew(Long.MAX_VALUE, claims),
+                LeaseMessages.renew(1, List.of()),
+                LeaseMessages.renew(Long.MAX_VALUE, claims),
                 new LeaseMessage.Renew(2, List.of(), 4, Standing.STARTED),
                 new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING),
-                new LeaseMessage.Vote(1, LeaseMessage.Grant.DENIED, List.of()),
-                new LeaseMessage.Vote(
+                LeaseMessages.vote(1, LeaseMessage.Grant.DENIED, List.of()),
+                LeaseMessages.vote(
                         3,
                         LeaseMessage.Grant.GRANTED,
                         List.of(),
                         4,
                         List.of(OTHER, FROM),
                         LeaseMessage.CHALLENGES_UNSUPPORTED),
-                new LeaseMessage.Vote(
+                LeaseMessages.vote(
                         2,
                         LeaseMessage.Grant.GRANTED,
                         List.of(new RemainingLease(OTHER, 0), new RemainingLease(FROM, RemainingLease.MAX_NANOS))));

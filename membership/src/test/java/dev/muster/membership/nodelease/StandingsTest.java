@@ -1,4 +1,4 @@
-package dev.muster.membership.lease;
+package dev.muster.membership.nodelease;
 
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.B;
@@ -117,6 +117,6 @@ class StandingsTest {
     }
 
     private static LeaseMessage grant(long number) {
-        return new LeaseMessage.Vote(number, LeaseMessage.Grant.GRANTED, List.of());
+        return LeaseMessages.vote(number, LeaseMessage.Grant.GRANTED, List.of());
     }
 }
