@@ -630,7 +630,9 @@ public final class DowningStateMachine {
                 otherMembers(deadMembers.findDeadMembers(census), node -> !deadMembers.isExitReported(node));
             case UNREACHABLE -> candidates.isStable(nowNanos) ? judgement.victims() : List.of();
             case EVICTED_ON_A_HINT ->
-                otherMembers(exitHints.findPresumedDead(nowNanos), recordUpdater.evicted()::contains);
+                otherMembers(
+                        exitHints.findPresumedDead(nowNanos),
+                        node -> recordUpdater.evicted().contains(node));
             case INHERITED ->
                 decisions.inheritedVictims().stream().filter(census::isIn).toList();
             case LEASELESS -> overdue;
