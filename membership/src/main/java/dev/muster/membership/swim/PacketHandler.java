@@ -181,7 +181,8 @@ final class PacketHandler {
 
     private void onBucketStates(long nowNanos, NodeId from, SwimMessage.BucketStates bucketStates) {
         bucketStates.states().forEach(update -> updater.applyUpdate(nowNanos, update, exchangeOrigin(nowNanos)));
-        antiEntropy.sendRequestedBuckets(nowNanos, from, bucketStates.requestedBuckets());
+        // The states may have removed their sender, for example as a stranger.
+        ifSenderIsMember(from, () -> antiEntropy.sendRequestedBuckets(nowNanos, from, bucketStates.requestedBuckets()));
     }
 
     /**

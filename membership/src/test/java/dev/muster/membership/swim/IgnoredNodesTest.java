@@ -6,6 +6,7 @@ import static dev.muster.membership.swim.SwimHarness.suspect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.swim.MemberState.Metadata;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,6 +33,16 @@ class IgnoredNodesTest {
         harness.knowing(3).hear(2, STRANGER);
 
         assertThat(harness.swim.find(node(3))).isEmpty();
+    }
+
+    @Test
+    void a_node_that_turns_out_to_be_a_stranger_during_an_exchange_is_not_answered() {
+        harness.knowing(3);
+
+        List<SwimOutput> outputs = harness.receive(3, new SwimMessage.BucketStates(List.of(STRANGER), List.of(0)));
+
+        assertThat(SwimHarness.sends(SwimMessage.BucketStates.class, outputs)).isEmpty();
+        assertThat(harness.swim.collectionSizes().peers()).isLessThanOrEqualTo(1);
     }
 
     @Test
