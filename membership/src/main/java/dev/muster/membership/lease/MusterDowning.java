@@ -1,5 +1,6 @@
 package dev.muster.membership.lease;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.resolver.ResolverProvider;
 import org.apache.pekko.actor.ActorSystem;
 
@@ -30,6 +31,6 @@ public class MusterDowning extends ResolverProvider {
      *     names the key
      */
     public MusterDowning(ActorSystem system) {
-        super(system);
+        super(system, OneLineLogger.of(MusterDowning.class));
     }
 }

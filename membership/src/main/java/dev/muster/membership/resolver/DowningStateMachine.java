@@ -290,6 +290,7 @@ public final class DowningStateMachine {
                 renewals.isLargeCluster(picture.census().voters().size())
                         && !renewals.isDue(nowNanos)
                         && holder.expiryNanos() == publishedExpiryNanos;
+        assert !canWaitForTick || isLeaseSound(nowNanos) : "an unsound lease in " + this;
         return canWaitForTick ? outputs : advance(nowNanos, outputs);
     }
 
@@ -529,11 +530,16 @@ public final class DowningStateMachine {
             publishedExpiryNanos = holder.expiryNanos();
             outputs.add(new DowningOutput.LeaseExpiryChanged(publishedExpiryNanos));
         }
-        assert !hasLease(nowNanos) || !hasDownedSelf : "a lease after downing itself in " + this;
+        assert isLeaseSound(nowNanos) : "an unsound lease in " + this;
         assert !hasLease(nowNanos) || !recordUpdater.isBlockedByOtherCluster()
                 : "a lease beside a recorded cluster in " + this;
-        assert holder.expiryNanos() - nowNanos <= settings.lease().toNanos() : "a lease of over one period in " + this;
         return outputs;
+    }
+
+    /** A lease lasts at most one period, and ends when the node downs itself. */
+    private boolean isLeaseSound(long nowNanos) {
+        return !(hasLease(nowNanos) && hasDownedSelf)
+                && holder.expiryNanos() - nowNanos <= settings.lease().toNanos();
     }
 
     /** A node never claims itself, is bound by its own claims as a voter, and announces every decision. */

@@ -6,7 +6,6 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionLogFormat;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.downing.LeaseMajority;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.nodelease.LeaseCodec;
 import dev.muster.membership.pekko.ShutdownConnectionCloser;
 import dev.muster.membership.swim.MembershipView;
@@ -46,12 +45,13 @@ public abstract class ResolverProvider extends DowningProvider {
     private static final List<String> ACTOR_PATH = List.of("system", "cluster", "core", "daemon", "downingProvider");
     private static final Duration SELF_TEST_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Logger log = OneLineLogger.of(getClass());
+    private final Logger log;
     private final ExtendedActorSystem system;
     private final DowningConfig config;
     private final Optional<DowningProvider> dryRunResolver;
 
-    protected ResolverProvider(ActorSystem system) {
+    protected ResolverProvider(ActorSystem system, Logger log) {
+        this.log = log;
         this.system = (ExtendedActorSystem) system;
         this.config = DowningConfig.of(system.settings().config());
         boolean isDryRun = system.settings().config().getBoolean(DowningConfig.DRY_RUN_KEY);

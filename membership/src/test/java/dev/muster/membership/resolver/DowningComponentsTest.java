@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
  * nanoseconds.
  */
 class DowningComponentsTest {
-    private static final NodeId A = DowningHarness.A;
     private static final NodeId B = DowningHarness.B;
     private static final NodeId C = DowningHarness.C;
 

@@ -91,6 +91,11 @@ public final class RequestTurn extends Turn {
     }
 
     @Override
+    boolean tryJoin(Commit group) {
+        return group.tryJoin(this);
+    }
+
+    @Override
     void putBack() {
         instance().mailbox().putBack(delivery);
     }

@@ -158,6 +158,11 @@ public class Turn {
         instance.mailbox().entities().counters().undeliveredRequests.increment();
     }
 
+    /** Returns whether the turn has become a member of the open group, which then performs its outputs. */
+    boolean tryJoin(Commit group) {
+        return false;
+    }
+
     /** Makes the input the oldest waiting one again. Only a turn that can share a {@link Commit} supports this. */
     void putBack() {
         throw new AssertionError(getClass().getName() + " cannot have been in a group");

@@ -50,7 +50,7 @@ final class TurnRunner {
         if (held != null && held.tryHold(turn)) {
             return;
         }
-        if (!(commit != null && turn instanceof RequestTurn request && commit.tryJoin(request))) {
+        if (!(commit != null && turn.tryJoin(commit))) {
             perform(turn);
         }
     }
