@@ -140,7 +140,10 @@ final class EntityPool implements Executor {
     }
 
     /** Chooses the tier, given the threads that are blocked in the latest sample. */
-    void adjustTier(List<ThreadProgress> blocked) {
+    synchronized void adjustTier(List<ThreadProgress> blocked) {
+        if (isShutdown()) {
+            return; // No tier would accept the queued tasks.
+        }
         int index = current.index;
         long blockedInCurrent =
                 blocked.stream().filter(thread -> thread.tier == index).count();
@@ -162,7 +165,7 @@ final class EntityPool implements Executor {
     }
 
     /** Lets the queued tasks run, and the threads end afterward. */
-    void shutdown() {
+    synchronized void shutdown() {
         tiers.forEach(ForkJoinPool::shutdown);
     }
 

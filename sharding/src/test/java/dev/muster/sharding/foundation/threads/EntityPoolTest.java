@@ -47,6 +47,18 @@ class EntityPoolTest {
     }
 
     @Test
+    void a_sample_after_the_shutdown_loses_no_queued_task() {
+        IntStream.range(0, 5).forEach(i -> pool.execute(database::block));
+        database.awaitArrivals(2);
+        pool.shutdown();
+
+        pool.adjustTier(List.copyOf(pool.threads()));
+
+        database.close();
+        database.awaitArrivals(5);
+    }
+
+    @Test
     void a_task_wakes_the_sleeping_watchdog() {
         Thread watchdog = new Thread(() -> pool.awaitWork(Duration.ofHours(1)));
         watchdog.start();
