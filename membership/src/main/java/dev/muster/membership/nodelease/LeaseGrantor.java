@@ -106,8 +106,8 @@ public final class LeaseGrantor {
     }
 
     /**
-     * Votes on a renewal, unless it is a duplicate or out of date. The members in {@code inheritedVictims} are about to
-     * be downed and get no lease.
+     * Votes on a renewal, unless it is a duplicate, out of date or in this node's own name. The members in
+     * {@code inheritedVictims} are about to be downed and get no lease.
      */
     public void onRenewal(
             long nowNanos,
@@ -116,7 +116,8 @@ public final class LeaseGrantor {
             Collection<NodeId> inheritedVictims,
             LeaseOutputs outputs) {
         AcceptedClaims previous = claimsByClaimant.get(from);
-        if (previous == null || renewal.number() > previous.renewal().number()) {
+        if (!from.equals(self)
+                && (previous == null || renewal.number() > previous.renewal().number())) {
             deadMembers.onRenewalReceived(from);
             exitHints.onRenewalReceived(nowNanos, from);
             sendVote(nowNanos, from, renewal, inheritedVictims, outputs);

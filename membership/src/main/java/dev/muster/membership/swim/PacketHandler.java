@@ -162,7 +162,8 @@ final class PacketHandler {
     private void onNodeReplaced(long nowNanos, Packet packet, SwimMessage.NodeReplaced replaced) {
         boolean matchesPendingPing = prober.cancelProbe(replaced.sequence(), replaced.replacedNode())
                 || locator.completePing(packet.from(), replaced.sequence()).isPresent();
-        if (matchesPendingPing && MemberTable.isSameAddress(packet.from(), replaced.replacedNode())) {
+        boolean isOtherNode = !replaced.replacedNode().equals(state.self.node());
+        if (matchesPendingPing && isOtherNode && MemberTable.isSameAddress(packet.from(), replaced.replacedNode())) {
             locator.remove(replaced.replacedNode());
             updater.removeReplacedNode(nowNanos, replaced.replacedNode());
             packet.gossip().forEach(update -> updater.applyUpdate(nowNanos, update, MemberStateUpdater.Origin.GOSSIP));

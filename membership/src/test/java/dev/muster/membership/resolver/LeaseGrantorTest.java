@@ -79,6 +79,12 @@ class LeaseGrantorTest {
     }
 
     @Test
+    void a_renewal_in_the_name_of_this_node_is_ignored() {
+        assertThat(asks(0, A, claim(C, Claim.Kind.UNREACHABLE))).isEmpty();
+        assertThat(asks(0, C)).containsExactly(vote(C, 1, GRANTED));
+    }
+
+    @Test
     void an_old_renewal_is_not_answered() {
         asks(0, B);
         numbers.put(B, 0L);

@@ -187,6 +187,22 @@ class RestartAndRemovalTest {
     }
 
     @Test
+    void ignores_a_report_that_it_has_been_replaced_itself() {
+        node.knowing(2);
+        SwimOutput.Send ping = SwimHarness.sends(
+                        SwimMessage.Ping.class, node.receive(2, new SwimMessage.IndirectPing(5, SELF)))
+                .get(0);
+
+        node.receive(
+                run(OWN, 999),
+                0,
+                new SwimMessage.NodeReplaced(
+                        message(SwimMessage.Ping.class, ping).sequence(), SELF));
+
+        assertThat(node.swim.collectionSizes().tombstones()).isZero();
+    }
+
+    @Test
     void a_ping_for_an_earlier_uid_is_answered_with_node_replaced_and_own_state() {
         node.knowing(2);
 
