@@ -591,7 +591,10 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
             if (isDowned) {
                 failPendingRequests(DOWNED);
             }
-            actor.tell(isDowned ? ReplicatorActor.Stopping.DOWNED : ReplicatorActor.Close.INSTANCE);
+            actor.tell(
+                    isDowned
+                            ? ReplicatorActor.Stopping.DOWNED
+                            : new ReplicatorActor.Close(ReplicatorActor.CLOSE_TIMEOUT));
         }
         return handedOver;
     }

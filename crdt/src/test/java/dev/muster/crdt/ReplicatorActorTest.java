@@ -78,8 +78,8 @@ class ReplicatorActorTest {
             return new SlotSet<>(store.slot(new Key("set", Key.Type.SET)), Element.strings(), store, handleContext);
         }
 
-        CompletableFuture<Done> closes() {
-            actor.tell(ReplicatorActor.Close.INSTANCE);
+        CompletableFuture<Done> closes(Duration timeout) {
+            actor.tell(new ReplicatorActor.Close(timeout));
             return stopped;
         }
     }
@@ -91,7 +91,7 @@ class ReplicatorActorTest {
         try {
             leaver.sees(stayer.id);
             stayer.sees(leaver.id);
-            for (int number = 0; number < 60; number++) { // Cold code could use up the second that closing waits.
+            for (int number = 0; number < 60; number++) {
                 leaver.set().add("w".repeat(50_000) + number);
             }
             leaver.kit
@@ -101,7 +101,7 @@ class ReplicatorActorTest {
                 leaver.set().add("x".repeat(50_000) + number);
             }
 
-            assertThat(leaver.closes()).succeedsWithin(LIMIT);
+            assertThat(leaver.closes(LIMIT.multipliedBy(2))).succeedsWithin(LIMIT);
 
             assertThat(stayer.set().size()).isEqualTo(120);
         } finally {
@@ -162,7 +162,7 @@ class ReplicatorActorTest {
                 leaver.set().add("x".repeat(50_000) + number);
             }
 
-            leaver.actor.tell(ReplicatorActor.Close.INSTANCE);
+            leaver.actor.tell(new ReplicatorActor.Close(ReplicatorActor.CLOSE_TIMEOUT));
             leaver.actor.tell(new ReplicatorActor.UndoTake(stock, 5));
 
             assertThat(leaver.stopped).succeedsWithin(LIMIT);
@@ -196,7 +196,7 @@ class ReplicatorActorTest {
             leaver.sees(new NodeId("127.0.0.1", 1, 7));
             leaver.set().add("x");
 
-            assertThat(leaver.closes()).succeedsWithin(LIMIT);
+            assertThat(leaver.closes(ReplicatorActor.CLOSE_TIMEOUT)).succeedsWithin(LIMIT);
         } finally {
             leaver.kit.shutdownTestKit();
         }

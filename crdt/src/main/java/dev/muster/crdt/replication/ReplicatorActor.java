@@ -165,10 +165,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         DOWNED
     }
 
-    /** Sends the remaining writes, and stops the actor once they are acknowledged or after {@link #CLOSE_TIMEOUT}. */
-    public enum Close implements Command {
-        INSTANCE
-    }
+    /** Sends the remaining writes, and stops the actor once they are acknowledged or the timeout has passed. */
+    public record Close(Duration timeout) implements Command {}
 
     private enum CloseTimeout implements Command {
         INSTANCE
@@ -237,7 +235,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
                 .onMessage(CatchUpWithMembers.class, this::onCatchUpWithMembers)
                 .onMessage(Transfer.class, this::onTransfer)
                 .onMessage(Stopping.class, this::onStopping)
-                .onMessage(Close.class, close -> onClose())
+                .onMessage(Close.class, close -> onClose(close.timeout()))
                 .onMessage(CloseTimeout.class, closeTimeout -> Behaviors.stopped())
                 .onSignal(PostStop.class, signal -> onPostStop())
                 .build();
@@ -479,13 +477,13 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         return this;
     }
 
-    private Behavior<Command> onClose() {
+    private Behavior<Command> onClose(Duration timeout) {
         isClosing = true;
         replicator.onStopping();
         onTick();
         recordWork();
         replicator.close(System.nanoTime()).forEach(this::send);
-        timers.startSingleTimer(CloseTimeout.INSTANCE, CLOSE_TIMEOUT);
+        timers.startSingleTimer(CloseTimeout.INSTANCE, timeout);
         return stopIfDrained(closingBehavior());
     }
 
